@@ -126,7 +126,7 @@ public sealed class RedisMessageTests : RealProcessTests
     {
         var told = connections.Select(_ => new List<string>()).ToList();
         told[who].Add(connections[who].Ask(request));
-        for (var index = 0; index < connections.Length; index++)
+        foreach (var index in Enumerable.Range(0, connections.Length).OrderBy(index => index != who)) // the others have it once it is answered
         {
             for (var reply = connections[index].Ask("PING", mark); ; reply = connections[index].Reply())
             {
