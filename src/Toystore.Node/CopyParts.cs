@@ -33,7 +33,14 @@ internal sealed class CopyParts
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
         HintRoom = new HintRoom(HintLimits.BytesPerSecond, seams.Time, basis.Foreground);
 
-        Trees.FoundDamaged += Known.FindDamaged;
+        Trees.FoundDamaged += (key, isLost) =>
+        {
+            Known.FindDamaged(key, isLost);
+            if (isLost)
+            {
+                Replica.NoteLeftOut(key);
+            }
+        };
         Replica.FoundGarbled += key =>
         {
             if (Known.LoseRecord(key))
@@ -80,10 +87,7 @@ internal sealed class CopyParts
         var lost = await Life.LoadAsync(cancellationToken);
         await Known.LoadAsync(cancellationToken);
         await Met.LoadAsync(cancellationToken);
-        if (_seams.Loss is { } loss && await Known.LoseAllAsync(loss.Why))
-        {
-            loss.Noted();
-        }
+        var isLossKnown = _seams.Loss is not null && await Known.LoseAllAsync(_seams.Loss.Why);
 
         if (lost is not null && await Known.LoseAllAsync(lost))
         {
@@ -91,7 +95,15 @@ internal sealed class CopyParts
             await Life.ForgetUnsyncedAsync();
         }
 
-        await Floors.LoadAsync(cancellationToken);
+        if (_seams.Loss is not { } loss)
+        {
+            await Floors.LoadAsync(cancellationToken);
+        }
+        else if (await Floors.DiscardAsync() && isLossKnown)
+        {
+            loss.Noted();
+        }
+
         if (Floors.Lost is { Count: > 0 } slots && !cancellationToken.IsCancellationRequested)
         {
             await Known.LoseAsync(slots, "their floors are lost");

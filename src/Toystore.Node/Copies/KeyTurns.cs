@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Storage;
 
@@ -39,6 +40,7 @@ internal sealed class KeyTurns<THeld>
     {
         internal StoreKey Place;
         internal bool Taken;
+        internal bool HasRotted;
         internal int WritesUnderway;
         internal long Writes;
         internal long FirstFailed;
@@ -109,6 +111,17 @@ internal sealed class KeyTurns<THeld>
             _bar = new Bar(covers);
             LookAtBar();
             return UntilClearAsync(_bar.Clear, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Notes that the record of a key is damaged. A write under way may have read it whole, and counts as one that follows a failure.
+    /// </summary>
+    public void NoteRotted(StoreKey place)
+    {
+        lock (_lock)
+        {
+            _turns.GetValueOrDefault(place)?.HasRotted = true;
         }
     }
 
@@ -188,6 +201,8 @@ internal sealed class KeyTurns<THeld>
             }
 
             followsFailure = FollowsFailure(turn, number, isDone);
+            followsFailure |= turn.HasRotted;
+            turn.HasRotted &= !isDone;
             // While an earlier write is under way, the next change builds on the content after this one.
             var isLast = turn.Writes == number && !turn.Taken && turn.WritesUnderway == 0;
             ForgetIfIdle(turn);
@@ -222,11 +237,11 @@ internal sealed class KeyTurns<THeld>
 
     private Turn TurnOf(StoreKey place)
     {
-        if (!_turns.TryGetValue(place, out var turn))
+        ref var turn = ref CollectionsMarshal.GetValueRefOrAddDefault(_turns, place, out _);
+        if (turn is null)
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
             turn.Place = place;
-            _turns.Add(place, turn);
         }
 
         return turn;
@@ -272,7 +287,7 @@ internal sealed class KeyTurns<THeld>
         (turn.FirstFailed, turn.LastFailed) = (0, 0);
         _turns.Remove(turn.Place);
         LookAtBar();
-        turn.Place = default;
+        (turn.Place, turn.HasRotted) = (default, false);
         if (_pool.Count < PooledMax)
         {
             _pool.Push(turn);

@@ -55,6 +55,20 @@ internal sealed partial class Replica
     }
 
     /// <summary>
+    /// Notes that a scan has left a damaged record out of its slot's tree. A write that had read the record whole takes it out once more,
+    /// so the slot is scanned again after such a write, whether it is under way or has ended since the scan began.
+    /// </summary>
+    public void NoteLeftOut(Key key)
+    {
+        var place = StoreKey.Data(key);
+        Turns.NoteRotted(place);
+        if (TryReadToReplace(place, 0, out _))
+        {
+            Store.Trees.Suspect(place.Slot);
+        }
+    }
+
+    /// <summary>
     /// Removes from the record of a key what the floor of its slot has made superfluous (<see cref="Container.Swept"/>), and the record
     /// itself if nothing is left. The write is not synced: anything that comes back after a power loss is swept again.
     /// </summary>

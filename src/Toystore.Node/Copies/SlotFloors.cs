@@ -88,6 +88,17 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     }
 
     /// <summary>
+    /// Begins without floors, as a new disk does, instead of <see cref="LoadAsync"/>: for a store that has lost any of its records, whose
+    /// floors would make those look deleted. Returns false if the disk still has them.
+    /// </summary>
+    public async Task<bool> DiscardAsync()
+    {
+        var areGone = await WriteAsync(SlotSet.All(), _view);
+        _loaded.SetResult();
+        return areGone;
+    }
+
+    /// <summary>
     /// Raises the floors of some slots: on the disk first, all or nothing, then visibly. A floor that is not above the current one is
     /// ignored; a lost floor is replaced by any, even by none. Returns false if the disk did not store the floors; then nothing has
     /// changed.

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
@@ -160,6 +161,23 @@ public sealed class RefillingWorldTests
             cluster.Nodes[2].Loss = null;
             await cluster.StartAsync(2);
             Assert.Equal(Slot.Count, cluster.Nodes[2].Engine.Known.LackingCount);
+        });
+
+    [Fact]
+    public void A_record_that_a_store_gave_up_below_its_floor_is_not_taken_for_deleted() =>
+        TestCluster.Run(async cluster =>
+        {
+            await cluster.PutAsync(0, K, "value", w: 3);
+            var written = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()));
+            await cluster.PassAsync(10 * Minute);
+            Assert.True(cluster.Nodes[2].Engine.Floors[Slot.Of(K)] > written);
+            cluster.Crash(2);
+            var disk = await cluster.Nodes[2].Store.CopyAsync();
+            await disk.WriteAsync(new StoreBatch().Delete(StoreKey.Data(K)), Durability.Fsync, CancellationToken.None);
+            cluster.Nodes[2].Loss = new StoreLoss("its log was cut", static () => { });
+            await cluster.StartWithAsync(2, disk);
+            await cluster.PassAsync(5 * Minute);
+            Assert.Equal("value", await cluster.ReadAsync(0, K, r: 3));
         });
 
     [Fact]
