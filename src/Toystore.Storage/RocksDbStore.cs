@@ -53,7 +53,10 @@ public sealed class RocksDbStore : IStore
         _room = new DiskRoom(directory, time);
         _reads = new DiskThreads("toystore-read", options.ReadThreads, time);
         _scans = new DiskThreads("toystore-scan", 1, time);
-        _writers = [.. shards.Select((shard, index) => new ShardWriter(shard, index, shards.Length, Trees, _room, _reserve, time))];
+        _writers =
+        [
+            .. shards.Select((shard, index) => new ShardWriter(shard, new ShardShare(index, shards.Length), Trees, _room, _reserve, time)),
+        ];
     }
 
     /// <inheritdoc/>
@@ -75,7 +78,7 @@ public sealed class RocksDbStore : IStore
                 }
             }
 
-            return _writers.Any(HangsIn) ? StoreWrite.Overloaded
+            return Array.Exists(_writers, HangsIn) ? StoreWrite.Overloaded
                 : _room.Free < _reserve ? StoreWrite.Full
                 : StoreWrite.Done;
         }
@@ -166,7 +169,7 @@ public sealed class RocksDbStore : IStore
         {
             foreach (var shard in shards)
             {
-                shard?.Close();
+                shard?.Dispose();
             }
 
             tuning.Dispose();
@@ -335,7 +338,8 @@ public sealed class RocksDbStore : IStore
     }
 
     /// <inheritdoc/>
-    public IStoreSnapshot TakeSnapshot() => new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot())], _scans);
+    public IStoreSnapshot TakeSnapshot() =>
+        new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot(SlotRange.All))], _scans);
 
     /// <inheritdoc/>
     public async ValueTask CheckpointAsync(string directory, CancellationToken cancellationToken) =>

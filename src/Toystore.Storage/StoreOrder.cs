@@ -56,12 +56,14 @@ internal static class StoreKeyBytes
         (area == StoreArea.Hints ? PrefixLengthMax : PrefixLengthMax - TargetLength) + HashLength;
 
     /// <summary>Writes a key and returns the part of <paramref name="buffer"/> that was used.</summary>
-    public static Span<byte> Write(in StoreKey key, Span<byte> buffer)
+    public static Span<byte> Write(in StoreKey key, Span<byte> buffer) => Write(key.Place, key.Key.Span, buffer);
+
+    /// <summary>Writes the key of a record in a place, and returns the part of <paramref name="buffer"/> that was used.</summary>
+    public static Span<byte> Write(scoped in StorePlace place, scoped ReadOnlySpan<byte> key, Span<byte> buffer)
     {
-        var prefix = WritePrefix(key.Place, key.Slot.Index, buffer);
-        BinaryPrimitives.WriteUInt64BigEndian(buffer[prefix..], StoreOrder.HashOf(key.Key).Value);
-        key.Key.Span.CopyTo(buffer[(prefix + HashLength)..]);
-        return buffer[..(prefix + HashLength + key.Key.Length)];
+        var header = WriteHash(place, StoreOrder.HashOf(key), buffer).Length;
+        key.CopyTo(buffer[header..]);
+        return buffer[..(header + key.Length)];
     }
 
     /// <summary>
@@ -92,7 +94,7 @@ internal static class StoreKeyBytes
         return PrefixLengthMax;
     }
 
-    /// <summary>Reads the place and the key from bytes that <see cref="Write"/> made; false for any other bytes.</summary>
+    /// <summary>Reads the place and the key from bytes that <c>Write</c> made; false for any other bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out StorePlace place, out ReadOnlySpan<byte> key)
     {
         place = default;

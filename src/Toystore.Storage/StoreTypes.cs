@@ -188,9 +188,9 @@ public sealed class StoreBatch
             if (_changes is null || _count == _changes.Length)
             {
                 Array.Resize(ref _changes, Math.Max(_count * 2, Math.Max(4, Expected)));
+                _changes[0] = _only;
             }
 
-            _changes[0] = _only;
             _changes[_count] = change;
         }
 

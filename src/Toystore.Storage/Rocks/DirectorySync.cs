@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Toystore.Storage.Rocks;
 
@@ -56,6 +57,20 @@ internal static partial class DirectorySync
         Require(directory, error);
     }
 
+    /// <summary>Syncs the bytes of a file, and its length, but not its times. .NET's own sync passes over some errors.</summary>
+    /// <exception cref="IOException">The system refused.</exception>
+    public static void SyncData(SafeFileHandle file)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            RandomAccess.FlushToDisk(file);
+        }
+        else if (fdatasync(file) != 0)
+        {
+            Require("A file", Marshal.GetLastPInvokeError());
+        }
+    }
+
     // Returns the number of the error; 0 for none.
     private static int Call(string directory, Func<int, int> sync)
     {
@@ -83,6 +98,9 @@ internal static partial class DirectorySync
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fsync(int handle);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int fdatasync(SafeFileHandle file);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int syncfs(int handle);

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Toystore.Core;
+using static Toystore.Storage.Rocks.LogFormat;
 
 namespace Toystore.Storage.Rocks;
 
@@ -10,12 +10,6 @@ namespace Toystore.Storage.Rocks;
 /// files before RocksDB opens them.
 /// </summary>
 /// <remarks>
-/// <code>
-/// block of 32 KiB    | header, payload | header, payload | ... |       no record goes from one block to the next: it is cut into First, Middle.., Last
-/// header             checksum of the rest, u32 | length of the payload, u16 | kind, u8
-/// payload of a log   number of the first change, u64 | how many changes, u32 | changes
-/// mark               before the changes of a batch that is synced, and not counted: 3 | 8 | number of the last change on disk, u64
-/// </code>
 /// A crash may tear everything that was written since the last sync ended. Each sector of that was written or was not, in any order; one
 /// that was not reads as zeros, or lies beyond the end of the file. So there is damage if a record cannot have come about in this way, or
 /// if a record is missing that a later mark says was on disk. A log without marks cannot prove the latter. A value may be a copy of such a
@@ -24,15 +18,13 @@ namespace Toystore.Storage.Rocks;
 /// </remarks>
 internal sealed class LogCheck
 {
-    private const int BlockBytes = 32 << 10;
-    private const int HeaderBytes = 7;
     private const int SectorBytes = 512;
-    private const int NumbersBytes = sizeof(ulong) + sizeof(uint);
-    private const byte LogData = 3; // rocksdb: db/dbformat.h, ValueType::kTypeLogData
 
     private readonly byte[] _block = new byte[BlockBytes];
-    private readonly byte[] _start = new byte[NumbersBytes + 2 + sizeof(ulong)]; // the start of a record: its numbers, and perhaps a mark
+    private readonly byte[] _start = new byte[StartBytes]; // the start of a record: its numbers, and perhaps a mark
     private readonly bool _isNumbered;
+    private readonly bool _allowsGaps;
+    private LogDamage? _endBefore; // of the file before this one
     private string _file = "";
     private long _end; // of the whole records in the file
     private long _bytesBefore; // in the files before this one
@@ -42,54 +34,29 @@ internal sealed class LogCheck
     private LogDamage? _torn; // the place where the whole records end
     private long _tornAt; // the number of bytes before that place, in all files
 
-    private LogCheck(bool isNumbered) => _isNumbered = isNumbered;
-
-    private enum Kind : byte
-    {
-        Full = 1,
-        First = 2,
-        Middle = 3,
-        Last = 4,
-    }
+    private LogCheck(bool isNumbered, bool allowsGaps) => (_isNumbered, _allowsGaps) = (isNumbered, allowsGaps);
 
     /// <summary>
     /// Returns the place where a database's logs are damaged; null if they are not. Logs with a number below <paramref name="oldest"/> are
-    /// not read.
+    /// not read. <paramref name="allowsGaps"/>: true if changes may be missing between two logs, since the first one was cut on purpose.
     /// </summary>
-    public static LogDamage? FindInLogs(string directory, ulong oldest = 0) =>
-        Find(isNumbered: true, () =>
-            Directory
-                .EnumerateFiles(directory, "*.log")
-                .Select(path =>
-                    (
-                        Path: path,
-                        IsLog: ulong.TryParse(
-                            Path.GetFileNameWithoutExtension(path),
-                            NumberStyles.None,
-                            CultureInfo.InvariantCulture,
-                            out var number
-                        ),
-                        Number: number
-                    )
-                )
-                .Where(log => log.IsLog && log.Number >= oldest)
-                .OrderBy(log => log.Number)
-                .Select(log => log.Path)
+    public static LogDamage? FindInLogs(string directory, ulong oldest = 0, bool allowsGaps = false) =>
+        Find(new LogCheck(isNumbered: true, allowsGaps), () =>
+            Directory.EnumerateFiles(directory, "*.log").Where(path => NumberOf(path) >= Math.Max(1, oldest)).OrderBy(NumberOf)
         );
 
     /// <summary>Returns the place where the list of a database's files is damaged; null if it is not.</summary>
     public static LogDamage? FindInManifest(string directory) =>
-        Find(isNumbered: false, () =>
+        Find(new LogCheck(isNumbered: false, allowsGaps: true), () =>
             File.Exists(Path.Combine(directory, "CURRENT"))
                 ? [Path.Combine(directory, File.ReadAllText(Path.Combine(directory, "CURRENT")).Trim())]
                 : []
         );
 
-    private static LogDamage? Find(bool isNumbered, Func<IEnumerable<string>> files)
+    private static LogDamage? Find(LogCheck check, Func<IEnumerable<string>> files)
     {
         try
         {
-            var check = new LogCheck(isNumbered);
             return files().Any(file => !check.Read(file)) ? check._torn : null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
@@ -101,7 +68,12 @@ internal sealed class LogCheck
     // Returns false if there is damage, as the methods below do; it is then at the end of the whole records.
     private bool Read(string path)
     {
-        (_file, _end) = (path, 0);
+        if (NumberOf(path) >= NumberOf(_file) + ShardLog.FilesAhead)
+        {
+            (_next, _torn) = (null, null); // a new process has begun here, with numbers of its own
+        }
+
+        (_endBefore, _file, _end) = (new LogDamage(_file, _end), path, 0);
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
         var length = RandomAccess.GetLength(file);
         for (var at = 0L; at < length; at += BlockBytes)
@@ -194,6 +166,11 @@ internal sealed class LogCheck
         start.CopyTo(_start.AsSpan(_startRead));
         _startRead += start.Length;
         var number = BinaryPrimitives.ReadUInt64LittleEndian(_start);
+        if (at == 0 && !_allowsGaps && _torn is null && number > _next)
+        {
+            (_torn, _tornAt) = (_endBefore, _bytesBefore); // the file before was cut short
+        }
+
         if (_next is null && _startRead >= sizeof(ulong))
         {
             _next = _torn is null ? number : number - 1; // all changes before this one are missing, and number - 1 is the last of them
@@ -236,7 +213,7 @@ internal sealed class LogCheck
         var end = HeaderBytes + BinaryPrimitives.ReadUInt16LittleEndian(rest[4..]);
         if (isLast && end > rest.Length)
         {
-            return Crc32C.Of(rest[6..]) != ChecksumIn(rest); // if it matches, only the length is wrong
+            return ChecksumOf(rest[6..]) != ChecksumIn(rest); // if it matches, only the length is wrong
         }
 
         for (
@@ -293,7 +270,7 @@ internal sealed class LogCheck
         var end = HeaderBytes + BinaryPrimitives.ReadUInt16LittleEndian(rest[4..]);
         kind = (Kind)rest[6];
         payload = default;
-        if (kind == 0 || end > rest.Length || Crc32C.Of(rest[6..end]) != ChecksumIn(rest))
+        if (kind == 0 || end > rest.Length || ChecksumOf(rest[6..end]) != ChecksumIn(rest))
         {
             return false;
         }
@@ -302,9 +279,7 @@ internal sealed class LogCheck
         return true;
     }
 
-    // RocksDB rotates its checksums and adds a constant, because the data may contain checksums themselves.
-    private static uint ChecksumIn(ReadOnlySpan<byte> header) =>
-        uint.RotateLeft(BinaryPrimitives.ReadUInt32LittleEndian(header) - 0xA282EAD8, 15);
+    private static uint ChecksumIn(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadUInt32LittleEndian(header);
 }
 
 /// <summary>The place of the damage in a log.</summary>

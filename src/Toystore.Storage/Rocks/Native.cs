@@ -75,7 +75,23 @@ internal static unsafe partial class Native
     public static partial void rocksdb_options_set_track_and_verify_wals_in_manifest(nint options, byte value);
 
     [LibraryImport(Library)]
-    public static partial void rocksdb_options_set_max_total_wal_size(nint options, ulong value);
+    public static partial void rocksdb_options_add_eventlistener(nint options, nint listener);
+
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_eventlistener_create(
+        nint state,
+        void* destructor,
+        void* flushBegin,
+        void* flushCompleted,
+        void* compactionBegin,
+        void* compactionCompleted,
+        void* subcompactionBegin,
+        void* subcompactionCompleted,
+        void* fileIngested,
+        void* backgroundError,
+        void* stallChanged,
+        void* bufferSealed
+    );
 
     [LibraryImport(Library)]
     public static partial void rocksdb_options_set_allow_concurrent_memtable_write(nint options, byte value);
@@ -192,7 +208,7 @@ internal static unsafe partial class Native
     public static partial void rocksdb_writeoptions_destroy(nint options);
 
     [LibraryImport(Library)]
-    public static partial void rocksdb_writeoptions_set_sync(nint options, byte value);
+    public static partial void rocksdb_writeoptions_disable_WAL(nint options, int value);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint rocksdb_open(nint options, string name, byte** error);
@@ -204,7 +220,13 @@ internal static unsafe partial class Native
     public static partial void rocksdb_close(nint db);
 
     [LibraryImport(Library)]
-    public static partial void rocksdb_flush_wal(nint db, byte sync, byte** error);
+    public static partial nint rocksdb_flushoptions_create();
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_flushoptions_destroy(nint options);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_flush(nint db, nint options, byte** error);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int rocksdb_property_int(nint db, string name, ulong* value);
@@ -249,8 +271,8 @@ internal static unsafe partial class Native
     [LibraryImport(Library)]
     public static partial void rocksdb_writebatch_put(nint batch, byte* key, nuint keyLength, byte* value, nuint valueLength);
 
-    [LibraryImport(Library)]
-    public static partial void rocksdb_writebatch_put_log_data(nint batch, byte* data, nuint length);
+    [LibraryImport(Library), SuppressGCTransition]
+    public static partial byte* rocksdb_writebatch_data(nint batch, nuint* length);
 
     [LibraryImport(Library)]
     public static partial void rocksdb_writebatch_delete(nint batch, byte* key, nuint keyLength);

@@ -18,7 +18,7 @@ internal sealed unsafe partial class Shard
     /// <param name="delete">True to remove the record.</param>
     /// <param name="isThere">True if the database is known to have a record under the key, and so its name.</param>
     /// <param name="bodies">True if the batch already has a body. The database does not show those in the batch yet.</param>
-    public void Put(nint batch, Span<byte> key, ReadOnlySpan<byte> bytes, bool delete, bool isThere, ref bool bodies)
+    private void Put(nint batch, Span<byte> key, ReadOnlySpan<byte> bytes, bool delete, bool isThere, ref bool bodies)
     {
         var isData = key[0] == (byte)StoreArea.Data;
         var headLength = isData && LargeRecord.HeadLengthOf(bytes) is > 0 and var length ? length : bytes.Length;
@@ -48,7 +48,7 @@ internal sealed unsafe partial class Shard
     /// Adds the removal of all records of a place to a batch. For the writer thread only. Changes <paramref name="first"/> and <paramref
     /// name="end"/>.
     /// </summary>
-    public void Drop(nint batch, Span<byte> first, Span<byte> end)
+    private void Drop(nint batch, Span<byte> first, Span<byte> end)
     {
         if (first[0] == (byte)StoreArea.Data)
         {

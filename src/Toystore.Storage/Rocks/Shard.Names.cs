@@ -21,7 +21,7 @@ internal sealed unsafe partial class Shard
     /// Adds some of the names that are missing to a batch, before all changes that may remove them. For the writer thread only. If the
     /// batch is not written, the database has to be opened anew before another one.
     /// </summary>
-    public void AddNames(nint batch)
+    private void AddNames(nint batch)
     {
         if (_unnamed!.Length == 0)
         {
@@ -41,7 +41,7 @@ internal sealed unsafe partial class Shard
     }
 
     /// <summary>Adds to the first batch after all names are there the mark that says so. For the writer thread only.</summary>
-    public void MarkNames(nint batch)
+    private void MarkNames(nint batch)
     {
         if (_hasNames && !_isMarked)
         {
@@ -66,7 +66,7 @@ internal sealed unsafe partial class Shard
         Span<byte> start = [StoreKeyBytes.Names, .. from.SequenceCompareTo(prefix) > 0 ? from : prefix];
         var end = stackalloc byte[1 + Key.BytesMax];
         var endLength = WriteEnd(prefix, new Span<byte>(end, 1 + Key.BytesMax));
-        using var cursor = new ShardCursor(this, snapshot: null, end, endLength, readAheadBytes: 0, bodies: false);
+        using var cursor = new ShardCursor(this, snapshot: null, end, endLength, readAheadBytes: 0);
         for (cursor.Seek(start); cursor.IsValid && names.Count < max; cursor.Next())
         {
             if (cursor.Key.Length > 1) // not the mark
@@ -87,6 +87,16 @@ internal sealed unsafe partial class Shard
     {
         using var lease = Use();
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
+        if (Records.TryRead(key, buffer, out var length, out _))
+        {
+            if (length > 0)
+            {
+                visitor(key.Place, key.Key.Span, buffer[..length]);
+            }
+
+            return;
+        }
+
         var error = PinnedValue.Read(_db, _tuning.Read, StoreKeyBytes.Write(key, buffer), _directory, out var value);
         using (value)
         {
@@ -138,7 +148,7 @@ internal sealed unsafe partial class Shard
     {
         fixed (byte* until = end)
         {
-            using var cursor = new ShardCursor(this, snapshot: null, until, end.Length, readAheadBytes: 0, bodies: false);
+            using var cursor = new ShardCursor(this, snapshot: null, until, end.Length, readAheadBytes: 0);
             cursor.Seek(first);
             for (var count = 0; cursor.IsValid; cursor.Next(), count++)
             {

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
 namespace Toystore.Storage.Rocks;
@@ -8,10 +7,8 @@ namespace Toystore.Storage.Rocks;
 /// a write to a full or read-only disk has failed, the database is opened read-only until the disk takes writes again: RocksDB's C
 /// interface has no way to resume a database that failed to write, but closing and opening it does.
 /// </summary>
-internal sealed unsafe partial class Shard
+internal sealed unsafe partial class Shard : IDisposable
 {
-    private const int SmallBytesMax = 4096;
-
     private readonly string _directory;
     private readonly Tuning _tuning;
     private readonly UseGate _gate = new();
@@ -19,19 +16,19 @@ internal sealed unsafe partial class Shard
     // Guards itself and the handles inside, because snapshots are taken and released on any thread.
     private readonly HashSet<ShardSnapshot> _snapshots = [];
     private nint _db;
-    private ulong _synced; // the number of the last change known to be on disk; 0 if none is since the database was opened
+    private volatile ShardLog? _log; // null unless the database is open for writing
 
     private Shard(string directory, Tuning tuning)
     {
         _directory = directory;
         _tuning = tuning;
-        Records = new RecordCache(tuning.RecordBytesOfShard);
+        Records = new RecordTable(tuning.RecordBytesOfShard);
     }
 
     /// <summary>The small records that were written or read lately.</summary>
-    public RecordCache Records { get; }
+    public RecordTable Records { get; }
 
-    /// <summary>The reason why the shard takes no writes; null if it does. Set by the writer thread, read by all.</summary>
+    /// <summary>The reason why the shard takes no writes; null if it does. Cleared by the writer thread alone.</summary>
     public ShardTrouble? Trouble
     {
         get;
@@ -88,41 +85,8 @@ internal sealed unsafe partial class Shard
     /// Copies the record of a key from memory to the caller's buffer. <paramref name="length"/> is the length of the record, 0 if there is
     /// none. Returns false if the disk would have to be read, if the record does not fit, or if anything is wrong.
     /// </summary>
-    [SkipLocalsInit]
-    public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
-    {
-        Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
-        var bytes = StoreKeyBytes.Write(key, buffer);
-        if (Records.TryRead(bytes, into, out length))
-        {
-            return true;
-        }
-
-        if (!_gate.TryEnter())
-        {
-            return false;
-        }
-
-        try
-        {
-            var now = Records.Now;
-            var isFound =
-                _db != 0
-                && Get(bytes, _tuning.ReadMemory, into, out length, out var isThere) == NativeErrorKind.None
-                && length <= into.Length
-                && isThere == length > 0;
-            if (isFound && (length == 0 || LargeRecord.MissingLengthOf(into[..length]) == 0))
-            {
-                Records.Add(bytes, into[..length], now);
-            }
-
-            return isFound;
-        }
-        finally
-        {
-            _gate.Exit();
-        }
-    }
+    public bool TryPeek(in StoreKey key, Span<byte> into, out int length) =>
+        (Records.TryRead(key, into, out length, out var since) || TryPeekInDatabase(key, into, since, out length)) && length <= into.Length;
 
     /// <summary>Returns the record of a key. May block on the disk.</summary>
     public StoreRead Get(in StoreKey key)
@@ -153,11 +117,12 @@ internal sealed unsafe partial class Shard
         return new Lease(this);
     }
 
-    /// <summary>Takes a snapshot, to be released with <see cref="Release"/>.</summary>
-    public ShardSnapshot TakeSnapshot()
+    /// <summary>Takes a snapshot that has all completed writes to some slots, to be released with <see cref="Release"/>.</summary>
+    /// <exception cref="StoreException">The database is not open, or cannot take the records that it lacks.</exception>
+    public ShardSnapshot TakeSnapshot(params ReadOnlySpan<SlotRange> slots)
     {
         using var lease = Use();
-        var snapshot = new ShardSnapshot { Handle = Native.rocksdb_create_snapshot(lease.Database) };
+        var snapshot = new ShardSnapshot { Handle = CreateSnapshot(slots) };
         lock (_snapshots)
         {
             _snapshots.Add(snapshot);
@@ -196,7 +161,7 @@ internal sealed unsafe partial class Shard
             return _db == 0
                 ? default
                 : (
-                    Property("rocksdb.live-sst-files-size") + Property("rocksdb.cur-size-all-mem-tables"),
+                    Property("rocksdb.live-sst-files-size") + Property("rocksdb.cur-size-all-mem-tables") + Records.UnsavedBytes,
                     Property("rocksdb.actual-delayed-write-rate") + Property("rocksdb.is-write-stopped") > 0
                 );
         }
@@ -207,65 +172,58 @@ internal sealed unsafe partial class Shard
     }
 
     /// <summary>
-    /// Begins a batch that will be synced with the mark that <see cref="LogCheck"/> relies on, which is stored in the log only. For the
-    /// writer thread only.
+    /// Closes the database and opens it again, for writing if that is wanted and the disk allows it. Readers wait in the meantime;
+    /// snapshots are lost. For the writer thread only.
     /// </summary>
-    public void Mark(nint batch)
-    {
-        var synced = BitConverter.IsLittleEndian ? _synced : BinaryPrimitives.ReverseEndianness(_synced);
-        Native.rocksdb_writebatch_put_log_data(batch, (byte*)&synced, sizeof(ulong));
-    }
-
-    /// <summary>Writes a batch, and sets <see cref="Trouble"/> if that fails. For the writer thread only.</summary>
-    public NativeError Write(nint batch, bool sync)
-    {
-        byte* text = null;
-        Native.rocksdb_write(_db, sync ? _tuning.WriteFsync : _tuning.WriteOs, batch, &text);
-        var error = NativeError.Take(text, _directory);
-        if (error.Kind != NativeErrorKind.None)
-        {
-            Trouble = ShardTrouble.From(error, _directory);
-        }
-        else if (sync)
-        {
-            _synced = Native.rocksdb_get_latest_sequence_number(_db);
-        }
-
-        return error;
-    }
-
-    /// <summary>
-    /// Closes the database and opens it again, for writing if the disk allows it. Readers wait in the meantime; snapshots are lost. For the
-    /// writer thread only.
-    /// </summary>
-    public void Reopen()
+    public void Reopen(bool forWriting)
     {
         _gate.Close(forGood: false);
-        Records.Begin();
         CloseDatabase();
-        var error = OpenDatabase();
+        var error = forWriting ? OpenDatabase() : OpenForReading();
         if (_db == 0)
         {
             Trouble = ShardTrouble.From(error, _directory);
         }
 
-        Records.Clear(); // the log may have given back what readers were told is not there
-        Records.End();
         _gate.Open();
     }
 
     /// <summary>Syncs the log to the disk and closes the database for good. For the writer thread only.</summary>
-    public void Close()
+    public void Dispose()
     {
         _gate.Close(forGood: true);
-        if (_db != 0 && Trouble is null)
+        CloseDatabase();
+        Native.rocksdb_writebatch_destroy(_batch);
+        Native.rocksdb_writebatch_destroy(_newNames);
+        Native.rocksdb_writebatch_destroy(_saved);
+    }
+
+    private bool TryPeekInDatabase(in StoreKey key, Span<byte> into, int since, out int length)
+    {
+        length = 0;
+        if (!_gate.TryEnter())
         {
-            byte* text = null;
-            Native.rocksdb_flush_wal(_db, 1, &text);
-            _ = NativeError.Take(text, _directory);
+            return false;
         }
 
-        CloseDatabase();
+        try
+        {
+            var isFound =
+                _db != 0
+                && GetAndKeep(key, _tuning.ReadMemory, into, since, out length, out var isThere) == NativeErrorKind.None
+                && isThere == length > 0;
+            if (!Records.TryRead(key, into, out var held, out _))
+            {
+                return isFound;
+            }
+
+            length = held; // the table counts, as in Get
+            return true;
+        }
+        finally
+        {
+            _gate.Exit();
+        }
     }
 
     [SkipLocalsInit]
@@ -278,36 +236,45 @@ internal sealed unsafe partial class Shard
         }
 
         // Most records are small, and one call copies them here.
-        Span<byte> small = stackalloc byte[SmallBytesMax];
-        Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
-        var bytes = StoreKeyBytes.Write(key, buffer);
-        if (Records.TryRead(bytes, small, out var length))
+        Span<byte> small = stackalloc byte[RecordTable.RecordBytesMax];
+        if (!Records.TryRead(key, small, out var length, out var since))
         {
-            read = length == 0 ? default : new StoreRead(StoreReadStatus.Found, small[..length].ToArray());
-            return NativeErrorKind.None;
-        }
-
-        var now = Records.Now;
-        var kind = Get(bytes, options, small, out length, out var isThere);
-        if (kind == NativeErrorKind.None)
-        {
-            if (length > small.Length || (isThere && key.Area == StoreArea.Data && LargeRecord.MissingLengthOf(small[..length]) > 0))
+            var kind = GetAndKeep(key, options, small, since, out length, out var isThere);
+            if (kind == NativeErrorKind.None && IsLarge(key, small, length))
             {
                 kind = GetLarge(key, options, ref read);
             }
-            else
+            else if (kind == NativeErrorKind.None)
             {
                 read = isThere ? new StoreRead(StoreReadStatus.Found, small[..length].ToArray()) : default;
-                if (isThere == length > 0)
-                {
-                    Records.Add(bytes, small[..length], now);
-                }
+            }
+
+            // If the key has entered the table meanwhile, that counts: the database may show a write that the next reader would not see.
+            if (!Records.TryRead(key, small, out length, out _))
+            {
+                read = kind == NativeErrorKind.Corrupt ? new StoreRead(StoreReadStatus.Garbled, default) : read;
+                return kind;
             }
         }
 
-        read = kind == NativeErrorKind.Corrupt ? new StoreRead(StoreReadStatus.Garbled, default) : read;
+        read = length == 0 ? default : new StoreRead(StoreReadStatus.Found, small[..length].ToArray());
+        return NativeErrorKind.None;
+    }
+
+    [SkipLocalsInit]
+    private NativeErrorKind GetAndKeep(in StoreKey key, nint options, Span<byte> into, int since, out int length, out bool isThere)
+    {
+        var kind = Get(StoreKeyBytes.Write(key, stackalloc byte[StoreKeyBytes.LengthMax]), options, into, out length, out isThere);
+        if (kind == NativeErrorKind.None && isThere == length > 0 && !IsLarge(key, into, length))
+        {
+            Records.Add(key, into[..length], since);
+        }
+
         return kind;
     }
+
+    private static bool IsLarge(in StoreKey key, ReadOnlySpan<byte> buffer, int length) =>
+        length > buffer.Length || (key.Area == StoreArea.Data && LargeRecord.MissingLengthOf(buffer[..length]) > 0);
 
     // Reads a record into a buffer. A record that does not fit is not copied; only its length is returned.
     private NativeErrorKind Get(ReadOnlySpan<byte> bytes, nint options, Span<byte> into, out int length, out bool isThere)
@@ -334,17 +301,20 @@ internal sealed unsafe partial class Shard
             return new NativeError(NativeErrorKind.Corrupt, damage.ToString());
         }
 
-        _synced = 0; // the numbers of lost changes are assigned again
-        var before = ManifestName();
+        var before = _tuning.AcceptsDamagedLogs ? "" : ManifestName(); // a cut log may bring back records whose names are gone
         byte* text = null;
-        _db = Native.rocksdb_open(_tuning.Database, _directory, &text);
+        var options = FlushListener.AddTo(_tuning.Database, SyncLog);
+        _db = Native.rocksdb_open(options, _directory, &text);
+        Native.rocksdb_options_destroy(options);
         var error = NativeError.Take(text, _directory);
         Trouble = null;
-        if (error.Kind is NativeErrorKind.NoSpace or NativeErrorKind.ReadOnly)
+        if (_db != 0)
         {
-            text = null;
-            _db = Native.rocksdb_open_for_read_only(_tuning.Database, _directory, 0, &text);
-            _ = NativeError.Take(text, _directory);
+            _log = new ShardLog(_directory, Native.rocksdb_get_latest_sequence_number(_db));
+        }
+        else if (error.Kind is NativeErrorKind.NoSpace or NativeErrorKind.ReadOnly)
+        {
+            _ = OpenForReading();
             Trouble = ShardTrouble.From(error, _directory);
         }
 
@@ -355,6 +325,13 @@ internal sealed unsafe partial class Shard
         }
 
         return error;
+    }
+
+    private NativeError OpenForReading()
+    {
+        byte* text = null;
+        _db = Native.rocksdb_open_for_read_only(_tuning.Database, _directory, 0, &text);
+        return NativeError.Take(text, _directory);
     }
 
     private void CloseDatabase()
@@ -375,8 +352,11 @@ internal sealed unsafe partial class Shard
             _snapshots.Clear();
         }
 
+        _ = _log?.Sync();
         Native.rocksdb_close(_db);
-        _db = 0;
+        _log?.Dispose();
+        Records.Clear(); // the log gives the unsaved records back
+        (_db, _log, _isStuck, _isLogInDoubt) = (0, null, false, false);
     }
 
     private long Property(string name)
@@ -394,7 +374,7 @@ internal sealed unsafe partial class Shard
         /// <summary>
         /// Makes all reads go to the database again, because a part of it cannot be read: otherwise nobody would notice which.
         /// </summary>
-        public void NoteDamage() => shard.Records.Clear();
+        public void NoteDamage() => shard.Records.ForgetSaved();
 
         /// <summary>Allows the database to be closed again.</summary>
         public void Dispose() => shard._gate.Exit();

@@ -16,7 +16,7 @@ internal static class ShardCheck
             return damage;
         }
 
-        for (var cut = LogCheck.FindInLogs(directory); cut is not null; cut = LogCheck.FindInLogs(directory))
+        while (LogCheck.FindInLogs(directory, allowsGaps: tuning.AcceptsDamagedLogs) is { } cut)
         {
             if (!tuning.AcceptsDamagedLogs)
             {

@@ -27,7 +27,8 @@ internal static unsafe class ShardCheckpoint
             PrivateDirectory.Create(partial);
             for (var i = 0; i < shards.Length; i++)
             {
-                Write(shards[i], Layout.ShardDirectory(partial, i));
+                var copy = Layout.ShardDirectory(partial, i);
+                shards[i].WhileAllIsSaved(database => Write(database, copy));
             }
 
             Layout.Write(partial, level(), shards.Length, creating: false);
@@ -41,11 +42,10 @@ internal static unsafe class ShardCheckpoint
         }
     }
 
-    private static void Write(Shard shard, string directory)
+    private static void Write(nint database, string directory)
     {
-        using var lease = shard.Use();
         byte* text = null;
-        var checkpoint = Native.rocksdb_checkpoint_object_create(lease.Database, &text);
+        var checkpoint = Native.rocksdb_checkpoint_object_create(database, &text);
         if (text is null)
         {
             Native.rocksdb_checkpoint_create(checkpoint, directory, logSizeForFlush: 0, &text);

@@ -8,18 +8,16 @@ internal sealed unsafe class ShardCursor : IDisposable
     private readonly Shard.Lease _lease;
     private readonly nint _options;
     private readonly nint _iterator;
-    private readonly nint _moment; // a snapshot of its own, or 0
     private byte* _key;
     private int _keyLength;
 
     /// <param name="shard">The shard, which stays open until <see cref="Dispose"/>.</param>
-    /// <param name="snapshot">The snapshot to read; null for the current state.</param>
+    /// <param name="snapshot">The snapshot to read; null for what the database has now, without bodies and unsaved records.</param>
     /// <param name="end">The first key that is out of range. Its memory must stay in place until <see cref="Dispose"/>.</param>
     /// <param name="endLength">The length of that key.</param>
     /// <param name="readAheadBytes">The number of bytes that are read from the disk at a time; 0 lets RocksDB choose.</param>
-    /// <param name="bodies">True if <see cref="ReadBody"/> will be called.</param>
     /// <exception cref="StoreException">The snapshot was lost.</exception>
-    public ShardCursor(Shard shard, ShardSnapshot? snapshot, byte* end, int endLength, int readAheadBytes, bool bodies)
+    public ShardCursor(Shard shard, ShardSnapshot? snapshot, byte* end, int endLength, int readAheadBytes)
     {
         _lease = shard.Use();
         if (snapshot is { Handle: 0 })
@@ -34,10 +32,9 @@ internal sealed unsafe class ShardCursor : IDisposable
         Native.rocksdb_readoptions_set_fill_cache(_options, 0);
         Native.rocksdb_readoptions_set_iterate_upper_bound(_options, end, (nuint)endLength);
         Native.rocksdb_readoptions_set_readahead_size(_options, (nuint)readAheadBytes);
-        _moment = bodies && snapshot is null ? Native.rocksdb_create_snapshot(_lease.Database) : 0;
-        if ((snapshot?.Handle ?? _moment) is not 0 and var moment)
+        if (snapshot is not null)
         {
-            Native.rocksdb_readoptions_set_snapshot(_options, moment);
+            Native.rocksdb_readoptions_set_snapshot(_options, snapshot.Handle);
         }
 
         _iterator = Native.rocksdb_create_iterator(_lease.Database, _options);
@@ -101,11 +98,6 @@ internal sealed unsafe class ShardCursor : IDisposable
     {
         Native.rocksdb_iter_destroy(_iterator);
         Native.rocksdb_readoptions_destroy(_options);
-        if (_moment != 0)
-        {
-            Native.rocksdb_release_snapshot(_lease.Database, _moment);
-        }
-
         _lease.Dispose();
     }
 

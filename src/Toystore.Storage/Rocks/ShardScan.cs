@@ -84,13 +84,21 @@ internal static unsafe class ShardScan
             : StoreKeyBytes.WriteHash(first, range.Start.At, start);
 
         isWhole &= first.Area == StoreArea.Data; // other areas have no bodies
+        var moments = new List<(Shard Shard, ShardSnapshot Snapshot)>();
         var cursors = new List<ShardCursor>(Math.Min(slots, shards.Length));
         try
         {
             while (cursors.Count < cursors.Capacity)
             {
                 var index = (first.Slot.Index + cursors.Count) % shards.Length;
-                var cursor = new ShardCursor(shards[index], SnapshotOf(snapshots, index), end, endLength, readAheadBytes, isWhole);
+                var snapshot = SnapshotOf(snapshots, index);
+                if (snapshot is null)
+                {
+                    snapshot = shards[index].TakeSnapshot(SlotRange.Of(first, last));
+                    moments.Add((shards[index], snapshot));
+                }
+
+                var cursor = new ShardCursor(shards[index], snapshot, end, endLength, readAheadBytes);
                 cursors.Add(cursor);
                 cursor.Seek(start);
                 if (range.Start.After is not null && cursor.IsValid && cursor.Key.SequenceEqual(start))
@@ -107,6 +115,8 @@ internal static unsafe class ShardScan
             {
                 cursor.Dispose();
             }
+
+            moments.ForEach(static moment => moment.Shard.Release(moment.Snapshot));
         }
     }
 

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Storage.Rocks;
 
 // The part of a writer that keeps the hash trees of its slots.
-internal sealed unsafe partial class ShardWriter
+internal sealed partial class ShardWriter
 {
     /// <summary>Queues a visit, to run between two groups of writes. After <see cref="EndAsync"/> it is refused.</summary>
     public void Enqueue(VisitRequest visit)
@@ -35,7 +35,7 @@ internal sealed unsafe partial class ShardWriter
 
         foreach (ref readonly var change in request.Batch.Changes)
         {
-            if (change.Tree != default && change.Key.Slot.Index % _shards == _index)
+            if (change.Tree != default && _share.Has(change.Key.Slot))
             {
                 _trees.Apply(change.Tree);
             }
@@ -53,7 +53,7 @@ internal sealed unsafe partial class ShardWriter
 
         foreach (ref readonly var change in request.Batch.Changes)
         {
-            if (change.Tree != default && change.Key.Slot.Index % _shards == _index)
+            if (change.Tree != default && _share.Has(change.Key.Slot))
             {
                 _trees.Doubt(change.Key.Slot);
             }
@@ -63,7 +63,7 @@ internal sealed unsafe partial class ShardWriter
     // Marks all slots as in doubt after the shard was reopened, because it now shows whatever its log gave back.
     private void DoubtAll()
     {
-        for (var slot = _index; slot < Slot.Count; slot += _shards)
+        for (var slot = _share.Index; slot < Slot.Count; slot += _share.Shards)
         {
             _trees.Doubt(new Slot((ushort)slot));
         }

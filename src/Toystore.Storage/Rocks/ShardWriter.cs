@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Toystore.Core.Healing;
 
 namespace Toystore.Storage.Rocks;
@@ -16,7 +15,7 @@ namespace Toystore.Storage.Rocks;
 /// because every caller needs a thread there. A group in which no request asks for <see cref="Durability.Fsync"/> is not synced.
 /// <para>
 /// A write that need not be synced takes a few microseconds, less than waking a thread for it. So the thread that holds the <em>pen</em>
-/// writes. Usually that is the writer thread. But a caller of such a write that finds the pen free and nothing waiting takes the pen and
+/// writes. Usually that is the writer thread. But a caller of such a write that finds the pen free and no sync waiting takes the pen and
 /// writes at once. It also writes the next few groups that gather in the meantime, as long as none of them needs a sync.
 /// </para>
 /// <para>
@@ -24,11 +23,10 @@ namespace Toystore.Storage.Rocks;
 /// between two groups.
 /// </para>
 /// </remarks>
-internal sealed unsafe partial class ShardWriter
+internal sealed partial class ShardWriter
 {
     private const int GroupRequestsMax = 1024;
     private const long GroupBytesMax = 4 << 20;
-    private const long NativeBatchKeepBytes = 1 << 20;
     private const int GroupsByOneCaller = 4;
 
     // While names are missing, the writer thread adds some with each group that it writes, and whenever nothing else has been written for
@@ -37,8 +35,7 @@ internal sealed unsafe partial class ShardWriter
     private static readonly TimeSpan NamesPauseWithoutRoom = TimeSpan.FromSeconds(1);
 
     private readonly Shard _shard;
-    private readonly int _index;
-    private readonly int _shards;
+    private readonly ShardShare _share;
     private readonly SlotTrees _trees;
     private readonly DiskRoom _room;
     private readonly long _reserve;
@@ -46,8 +43,8 @@ internal sealed unsafe partial class ShardWriter
     private readonly Thread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards _waiting, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _penTaken. The thread that took the pen owns _group, _visits
-    // and _batch.
+    // Guards _waiting, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _penTaken. The thread that took the pen owns _group and
+    // _visits.
     private readonly object _lock = new();
     private readonly Queue<WriteRequest> _waiting = new();
     private readonly Queue<VisitRequest> _visitsWaiting = new();
@@ -58,13 +55,13 @@ internal sealed unsafe partial class ShardWriter
     private bool _lookAgain;
     private bool _ending;
     private bool _penTaken;
-    private nint _batch = Native.rocksdb_writebatch_create();
 
-    public ShardWriter(Shard shard, int index, int shards, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
+    public ShardWriter(Shard shard, ShardShare share, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
     {
-        (_shard, _index, _shards, _trees, _room, _reserve) = (shard, index, shards, trees, room, reserve);
+        (_shard, _share, _trees, _room, _reserve) = (shard, share, trees, room, reserve);
+        shard.Stuck += LookAgain;
         _tally = new WriteTally(time);
-        _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{index}") };
+        _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{share.Index}") };
         _thread.Start();
     }
 
@@ -73,6 +70,9 @@ internal sealed unsafe partial class ShardWriter
 
     /// <summary>The time that the current write has taken so far; zero if there is none.</summary>
     public TimeSpan UnderWay => _tally.UnderWay;
+
+    // True if the next group may take long, so that no caller should write it. Requires the lock.
+    private bool NeedsThread => _syncsWaiting > 0 || _visitsWaiting.Count > 0 || _lookAgain || _shard.Trouble is not null;
 
     /// <summary>Queues a request, or writes it at once. After <see cref="EndAsync"/> it fails at once.</summary>
     public void Enqueue(WriteRequest request)
@@ -85,7 +85,6 @@ internal sealed unsafe partial class ShardWriter
                 return;
             }
 
-            var isFirst = _waiting.Count == 0;
             _waiting.Enqueue(request);
             _syncsWaiting += request.Durability == Durability.Fsync ? 1 : 0;
             if (GatheredWrites.Includes(this))
@@ -94,9 +93,9 @@ internal sealed unsafe partial class ShardWriter
                 return; // until WriteWaiting, unless another thread writes it before
             }
 
-            if (_penTaken || !isFirst || _syncsWaiting > 0 || _lookAgain || _shard.Trouble is not null)
+            if (_penTaken || NeedsThread)
             {
-                if (isFirst && !_penTaken)
+                if (!_penTaken)
                 {
                     Monitor.Pulse(_lock);
                 }
@@ -120,7 +119,7 @@ internal sealed unsafe partial class ShardWriter
                 return; // whoever has the pen looks again at what waits
             }
 
-            if (_syncsWaiting > 0 || _lookAgain || _shard.Trouble is not null)
+            if (NeedsThread)
             {
                 Monitor.Pulse(_lock);
                 return;
@@ -144,7 +143,7 @@ internal sealed unsafe partial class ShardWriter
         WriteAndSettle(continues);
         lock (_lock)
         {
-            if (!_penTaken && mayGoOn && _waiting.Count > 0 && _syncsWaiting == 0 && !_lookAgain && _shard.Trouble is null)
+            if (!_penTaken && mayGoOn && _waiting.Count > 0 && !NeedsThread)
             {
                 TakeGroup();
                 return true;
@@ -190,8 +189,7 @@ internal sealed unsafe partial class ShardWriter
             WriteAndSettle(continues: false);
         }
 
-        _shard.Close();
-        Native.rocksdb_writebatch_destroy(_batch);
+        _shard.Dispose();
         _ended.SetResult();
     }
 
@@ -247,7 +245,7 @@ internal sealed unsafe partial class ShardWriter
     {
         foreach (var visit in _visits)
         {
-            visit.Run(_index);
+            visit.Run(_share.Index);
         }
 
         _visits.Clear();
@@ -272,9 +270,7 @@ internal sealed unsafe partial class ShardWriter
                 _penTaken = false;
                 if (!isWhole)
                 {
-                    // The write threw half-way. The next group must begin with an empty batch, and a thread has to be woken to take it.
-                    Clear(long.MaxValue);
-                    Monitor.Pulse(_lock);
+                    Monitor.Pulse(_lock); // the write threw, so another thread has to take the next group
                 }
             }
 
@@ -325,52 +321,24 @@ internal sealed unsafe partial class ShardWriter
         }
 
         var sync = _group.Exists(static request => request.Durability == Durability.Fsync);
-        if (sync)
+        _tally.Begin();
+        var error = _shard.Write(_group, _share, sync, addsNames);
+        var took = _tally.End();
+        if (error.Kind == NativeErrorKind.None)
         {
-            _shard.Mark(_batch);
-        }
-
-        _shard.Records.Begin();
-        var error = default(NativeError);
-        try
-        {
-            if (addsNames)
-            {
-                _shard.AddNames(_batch);
-            }
-
-            _shard.MarkNames(_batch);
-
-            var (bytes, bodies) = (0L, false);
+            var bytes = 0L;
             foreach (var request in _group)
             {
-                Append(request, ref bodies);
+                ApplyToTrees(request);
                 bytes += request.Bytes;
             }
 
-            _tally.Begin();
-            error = _shard.Write(_batch, sync);
-            var took = _tally.End();
-            Clear(bytes);
-            if (error.Kind == NativeErrorKind.None)
+            if (_group.Count > 0)
             {
-                if (_group.Count > 0)
-                {
-                    _tally.Add(_group.Count, bytes, sync ? took : null);
-                }
-
-                foreach (var request in _group)
-                {
-                    KeepAtHand(request);
-                    ApplyToTrees(request);
-                }
-
-                return StoreWrite.Done;
+                _tally.Add(_group.Count, bytes, sync ? took : null);
             }
-        }
-        finally
-        {
-            _shard.Records.End();
+
+            return StoreWrite.Done;
         }
 
         if (error.WroteNothing)
@@ -385,6 +353,11 @@ internal sealed unsafe partial class ShardWriter
     private void RefuseWithoutRoom()
     {
         var free = _room.Free;
+        if ((free - (_share.Shards * _shard.Records.UnsavedBytes)) / 2 < _reserve && free >= _reserve / 4)
+        {
+            _shard.TrimLog();
+        }
+
         if (free >= _reserve)
         {
             return;
@@ -424,77 +397,13 @@ internal sealed unsafe partial class ShardWriter
         };
         if (mayWrite)
         {
-            _shard.Reopen();
+            _shard.Reopen(forWriting: true);
             DoubtAll();
         }
-    }
-
-    [SkipLocalsInit]
-    private void Append(WriteRequest request, ref bool bodies)
-    {
-        Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
-        if (request.Batch is null)
+        else if (_shard.NeedsReplay)
         {
-            var length = StoreKeyBytes.WritePrefix(request.Place, request.Place.Slot.Index, buffer);
-            var end = buffer.Slice(length, length);
-            StoreKeyBytes.WritePrefix(request.Place, request.Place.Slot.Index + 1, end);
-            _shard.Drop(_batch, buffer[..length], end);
-            _shard.Records.Clear();
-            return;
+            _shard.Reopen(forWriting: false);
         }
-
-        foreach (ref readonly var change in request.Batch.Changes)
-        {
-            if (change.Key.Slot.Index % _shards == _index)
-            {
-                var key = StoreKeyBytes.Write(change.Key, buffer);
-                var isThere = _shard.Records.Forget(key);
-                _shard.Put(_batch, key, change.Bytes.Span, change.Delete, isThere, ref bodies);
-            }
-        }
-    }
-
-    // Adds what was written to the records that are found without the database.
-    [SkipLocalsInit]
-    private void KeepAtHand(WriteRequest request)
-    {
-        if (request.Batch is null)
-        {
-            _shard.Records.Clear(); // of what earlier requests of the group have added, too
-            return;
-        }
-
-        Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
-        foreach (ref readonly var change in request.Batch.Changes)
-        {
-            if (change.Key.Area != StoreArea.Data || change.Key.Slot.Index % _shards != _index)
-            {
-                continue;
-            }
-
-            var key = StoreKeyBytes.Write(change.Key, buffer);
-            if (change.Delete || change.Bytes.Length > 0)
-            {
-                _shard.Records.Write(key, change.Delete ? default : change.Bytes.Span);
-            }
-            else
-            {
-                _shard.Records.Forget(key); // an empty record is there, and the cache cannot say so
-            }
-        }
-    }
-
-    // Empties the batch. A native batch keeps its largest buffer for ever, so a large one is replaced.
-    private void Clear(long bytes)
-    {
-        if (bytes <= NativeBatchKeepBytes)
-        {
-            Native.rocksdb_writebatch_clear(_batch);
-            return;
-        }
-
-        Native.rocksdb_writebatch_destroy(_batch);
-        _batch = Native.rocksdb_writebatch_create();
     }
 }
 

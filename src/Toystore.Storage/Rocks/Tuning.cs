@@ -38,6 +38,7 @@ internal sealed class Tuning : IDisposable
         AcceptsDamagedLogs = options.AcceptDamagedLog;
         RecordBytesOfShard = options.RecordCacheBytes / shards;
         var bufferBytes = (nuint)Math.Min(options.WriteBufferBytes, options.BlockCacheBytes / 4);
+        LogBytesMin = Math.Min((64 << 20) / shards, 4 * (long)bufferBytes);
         _cache = CreateCache(options.BlockCacheBytes);
         _buffers = Native.rocksdb_write_buffer_manager_create_with_cache(
             (nuint)Math.Max(options.BlockCacheBytes / 2, (long)bufferBytes),
@@ -63,7 +64,6 @@ internal sealed class Tuning : IDisposable
         Native.rocksdb_options_set_write_buffer_manager(Database, _buffers);
         Native.rocksdb_options_set_write_buffer_size(Database, bufferBytes);
         Native.rocksdb_options_set_max_write_buffer_number(Database, 3);
-        Native.rocksdb_options_set_max_total_wal_size(Database, 4 * (ulong)bufferBytes);
         Native.rocksdb_options_set_allow_concurrent_memtable_write(Database, 0); // one thread writes at a time, and need not look out for others
         Native.rocksdb_options_set_compression(Database, CompressionLz4);
         Native.rocksdb_options_set_level_compaction_dynamic_level_bytes(Database, 1);
@@ -85,9 +85,8 @@ internal sealed class Tuning : IDisposable
         Read = Native.rocksdb_readoptions_create();
         ReadMemory = Native.rocksdb_readoptions_create();
         Native.rocksdb_readoptions_set_read_tier(ReadMemory, BlockCacheTier);
-        WriteOs = Native.rocksdb_writeoptions_create();
-        WriteFsync = Native.rocksdb_writeoptions_create();
-        Native.rocksdb_writeoptions_set_sync(WriteFsync, 1);
+        Write = Native.rocksdb_writeoptions_create();
+        Native.rocksdb_writeoptions_disable_WAL(Write, 1);
     }
 
     /// <summary>True if a database is to be opened even though its log is damaged before its end.</summary>
@@ -118,16 +117,15 @@ internal sealed class Tuning : IDisposable
         return options;
     }
 
-    /// <summary>The options of writes that are handed to the operating system without a sync.</summary>
-    public nint WriteOs { get; }
+    /// <summary>The options of writes, which the log has already.</summary>
+    public nint Write { get; }
 
-    /// <summary>The options of writes that are synced to the disk.</summary>
-    public nint WriteFsync { get; }
+    /// <summary>The length from which on a file of the log may count as full.</summary>
+    public long LogBytesMin { get; }
 
     public void Dispose()
     {
-        Native.rocksdb_writeoptions_destroy(WriteFsync);
-        Native.rocksdb_writeoptions_destroy(WriteOs);
+        Native.rocksdb_writeoptions_destroy(Write);
         Native.rocksdb_readoptions_destroy(ReadMemory);
         Native.rocksdb_readoptions_destroy(Read);
         Native.rocksdb_options_destroy(Database);

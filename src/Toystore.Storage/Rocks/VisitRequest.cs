@@ -54,7 +54,8 @@ internal sealed class VisitRequest
     {
         try
         {
-            _snapshots[shard] = _shards[shard].TakeSnapshot();
+            _snapshots[shard] = _shards[shard]
+                .TakeSnapshot([.. _slots[shard]!.Select(static slot => new SlotRange(slot.Index, slot.Index))]);
             _slots[shard]!.ForEach(_visit);
         }
         catch (Exception problem)

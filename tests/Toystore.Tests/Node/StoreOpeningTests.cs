@@ -96,7 +96,7 @@ public sealed class StoreOpeningTests : IDisposable
     public async Task A_damaged_log_is_cut_and_the_store_says_that_it_has_lost_something()
     {
         await WriteAsync();
-        var log = Assert.Single(Directory.GetFiles(Shard(_temporary["store"]), "*.log"));
+        var log = StoreFiles.Log(_temporary["store"]);
         var bytes = File.ReadAllBytes(log);
         bytes[bytes.Length / 2] ^= 0x10;
         File.WriteAllBytes(log, bytes);

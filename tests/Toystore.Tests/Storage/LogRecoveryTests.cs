@@ -1,6 +1,7 @@
 using Toystore.Core.Placement;
 using Toystore.Storage;
 using Toystore.Storage.Rocks;
+using static Toystore.Tests.Storage.StoreFiles;
 
 namespace Toystore.Tests.Storage;
 
@@ -280,32 +281,24 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     public async Task Whole_logs_and_logs_torn_anywhere_behind_the_last_sync_are_never_taken_for_damaged(int seed)
     {
         var random = new Random(seed);
-        _store = RocksDbStore.Open(
-            new RocksDbStoreOptions
-            {
-                Directory = _temporary["store"],
-                Shards = 1,
-                WriteBufferBytes = 256 << 10,
-            },
-            TimeProvider.System
-        );
+        _store = Open(_temporary["store"]);
         var shard = Path.Combine(_temporary["store"], "shard-00");
-        var synced = (Log: "", Length: 0L);
+        var synced = 0L;
         for (var i = 0; i < 600; i++)
         {
             // Some end close to the end of a block, where a header does not fit, or nothing but a header.
             var length = random.Next(4) == 0 ? random.Next(100_000) : random.Next(3000);
             var durability = random.Next(10) > 0 ? Durability.Os : Durability.Fsync;
             await _store.WriteAsync(new StoreBatch().Put(StoreKey.Data($"{i}"), ValueOf(i, length + 1)), durability, Cancel);
-            var log = Directory.GetFiles(shard, "*.log").Max(StringComparer.Ordinal)!;
-            synced = durability == Durability.Fsync ? (log, new FileInfo(log).Length) : synced;
+            var log = Log(_temporary["store"]);
+            synced = durability == Durability.Fsync ? new FileInfo(log).Length : synced;
             if (i % 20 == 0)
             {
                 Assert.Null(LogCheck.FindInLogs(shard));
                 Assert.Null(LogCheck.FindInManifest(shard));
                 var copy = Path.Combine(Directory.CreateDirectory(_temporary[$"{i}"]).FullName, Path.GetFileName(log));
                 File.Copy(log, copy);
-                Tear(copy, synced.Log == log ? synced.Length : 0, random);
+                Tear(copy, synced, random);
                 Assert.Null(LogCheck.FindInLogs(Path.GetDirectoryName(copy)!));
                 using (var file = File.OpenWrite(copy))
                 {
@@ -353,8 +346,6 @@ public sealed class LogRecoveryTests : IAsyncDisposable
 
     private static RocksDbStore Open(string directory) =>
         RocksDbStore.Open(new RocksDbStoreOptions { Directory = directory, Shards = 1 }, TimeProvider.System);
-
-    private static string Log(string directory) => Assert.Single(Directory.GetFiles(Path.Combine(directory, "shard-00"), "*.log"));
 
     /// <summary>How many batches are there, from the first on without a gap, each of them whole.</summary>
     private static async Task<int> WholeBatches(RocksDbStore store)
@@ -422,14 +413,5 @@ public sealed class LogRecoveryTests : IAsyncDisposable
         return value;
     }
 
-    private string Copy(string name)
-    {
-        Directory.CreateDirectory(Path.Combine(_temporary[name], "shard-00"));
-        foreach (var file in Directory.GetFiles(_temporary["store"], "*", SearchOption.AllDirectories))
-        {
-            File.Copy(file, Path.Combine(_temporary[name], Path.GetRelativePath(_temporary["store"], file)));
-        }
-
-        return _temporary[name];
-    }
+    private string Copy(string name) => StoreFiles.Copy(_temporary["store"], _temporary[name]);
 }

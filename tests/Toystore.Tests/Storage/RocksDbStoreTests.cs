@@ -71,7 +71,7 @@ public sealed class RocksDbStoreTests : IDisposable
         {
             Assert.True(scans < 3000, $"{store.State.BytesUsed} bytes are still used of {used}");
             Assert.Empty((await store.ScanAsync(StoreArea.Data, new Slot(7), null, new Slot(7), 10, int.MaxValue, Cancel)).Records);
-            await store.WriteAsync(Put("other", 1), Durability.Fsync, Cancel);
+            await store.WriteAsync(new StoreBatch().Put(StoreKey.System("mark"), new byte[1]), Durability.Fsync, Cancel); // never deferred
         }
     }
 

@@ -1,0 +1,83 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Toystore.Storage.Rocks;
+
+/// <summary>The head of an entry of a <see cref="RecordTable"/>, in native memory. The key and the record follow it there.</summary>
+internal unsafe struct RecordEntry
+{
+    private const int GrowthBytes = 8; // a record gets that much longer when its slot has a floor
+    private const int OverheadBytes = 48; // in the allocator and the index
+
+    public RecordEntry* Newer;
+    public RecordEntry* NextUnsaved;
+    public int Hash;
+    public int Era;
+    public ushort Slot;
+    public ushort KeyLength;
+    public ushort Room;
+    public ushort Length; // 0 if the key has no record
+    public bool IsListed; // among the unsaved ones of its slot
+    public bool IsBeingSaved;
+    public bool IsRemoved; // from the index
+    public bool WasUsed;
+
+    /// <summary>True if the database may lack the record.</summary>
+    public readonly bool IsUnsaved => IsListed || IsBeingSaved;
+
+    /// <summary>The memory that the entry takes, in bytes.</summary>
+    public readonly int Cost => sizeof(RecordEntry) + OverheadBytes + KeyLength + Room;
+
+    /// <summary>The bytes of the key.</summary>
+    public Span<byte> Key => new((RecordEntry*)Unsafe.AsPointer(ref this) + 1, KeyLength);
+
+    /// <summary>The bytes of the record.</summary>
+    public Span<byte> Record => new((byte*)((RecordEntry*)Unsafe.AsPointer(ref this) + 1) + KeyLength, Length);
+
+    /// <summary>Returns the memory that new entries take whose keys and records have so many bytes in all.</summary>
+    public static long CostOf(int entries, long bytes) => ((long)entries * (sizeof(RecordEntry) + OverheadBytes + GrowthBytes)) + bytes;
+
+    /// <summary>Allocates an entry with room for a record of this length. The caller frees it.</summary>
+    public static RecordEntry* Allocate(RecordName name, int length)
+    {
+        var entry = (RecordEntry*)NativeMemory.Alloc((nuint)(sizeof(RecordEntry) + name.Key.Length + length + GrowthBytes));
+        *entry = new RecordEntry
+        {
+            Hash = name.Hash,
+            Slot = name.Slot,
+            KeyLength = (ushort)name.Key.Length,
+            Room = (ushort)(length + GrowthBytes),
+        };
+        name.Key.CopyTo(entry->Key);
+        return entry;
+    }
+}
+
+/// <summary>The key by which an entry is looked up. Its hash has a secret seed, so that no client can choose keys that collide.</summary>
+internal readonly ref struct RecordName(scoped in StoreKey key)
+{
+    public readonly ReadOnlySpan<byte> Key = key.Key.Span;
+    public readonly int Hash = key.Key.GetHashCode();
+    public readonly ushort Slot = key.Slot.Index;
+
+    /// <summary>Creates sets of the addresses of entries that can be searched by name.</summary>
+    public static HashSet<nint>.AlternateLookup<RecordName>[] CreateIndex(int parts)
+    {
+        var comparer = new Comparer();
+        return [.. Enumerable.Range(0, parts).Select(_ => new HashSet<nint>(comparer).GetAlternateLookup<RecordName>())];
+    }
+
+    private sealed unsafe class Comparer : IEqualityComparer<nint>, IAlternateEqualityComparer<RecordName, nint>
+    {
+        public bool Equals(nint x, nint y) => x == y;
+
+        public int GetHashCode(nint obj) => ((RecordEntry*)obj)->Hash;
+
+        public bool Equals(RecordName alternate, nint other) =>
+            ((RecordEntry*)other)->Slot == alternate.Slot && alternate.Key.SequenceEqual(((RecordEntry*)other)->Key);
+
+        public int GetHashCode(RecordName alternate) => alternate.Hash;
+
+        public nint Create(RecordName alternate) => throw new NotSupportedException("Entries are added by their addresses.");
+    }
+}

@@ -1,0 +1,345 @@
+using System.Runtime.InteropServices;
+using Toystore.Core.Placement;
+
+namespace Toystore.Storage.Rocks;
+
+/// <summary>
+/// The small records of a shard that were written or read lately, in front of its database. An <em>unsaved</em> record is in the log and
+/// here, but not in the database yet, and is never evicted. A key that is written a thousand times thus costs the database one write.
+/// </summary>
+/// <remarks>
+/// A read must not return less than one that has ended before. So whatever is here counts, even if the database has just taken its
+/// successor, and a record that was read from the database is added only if nothing in its slot was written meanwhile.
+/// <para>
+/// Records lie in native memory, and the index has no references, so the garbage collector has nothing to follow. The oldest record is
+/// evicted first; one that was used since its last turn gets another.
+/// </para>
+/// </remarks>
+/// <param name="bytesMax">The bound of the memory, keys and index included.</param>
+internal sealed unsafe class RecordTable(long bytesMax)
+{
+    /// <summary>The largest length of a key and its record together.</summary>
+    public const int RecordBytesMax = 4 << 10;
+
+    private const int PartBits = 8; // of the index, so that it grows in small steps
+    private const int TurnsMax = 64; // records that one eviction passes over
+
+    // Guards all fields below, and the entries.
+    private readonly Lock _lock = new();
+    private readonly HashSet<nint>.AlternateLookup<RecordName>[] _index = RecordName.CreateIndex(1 << PartBits);
+    private readonly SlotState[] _slots = new SlotState[Slot.Count];
+    private readonly List<nint> _saving = [];
+    private RecordEntry* _oldest;
+    private RecordEntry* _newest;
+    private long _bytes;
+    private long _unsavedBytes;
+    private bool _isPaused;
+
+    /// <summary>The memory in use, in bytes.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>The memory of the unsaved records, in bytes.</summary>
+    public long UnsavedBytes => Volatile.Read(ref _unsavedBytes);
+
+    /// <summary>True if the unsaved records should be saved, to leave room for more.</summary>
+    public bool IsCrowded => UnsavedBytes > bytesMax / 4;
+
+    /// <summary>True if a change writes a record of the kind that is kept here.</summary>
+    public static bool Suits(in StoreChange change) =>
+        change is { Key.Area: StoreArea.Data, Delete: false, Bytes.Length: > 0 }
+        && change.Key.Key.Length + change.Bytes.Length <= RecordBytesMax;
+
+    /// <summary>True if so many more records, with so many bytes in all, may be unsaved.</summary>
+    public bool HasRoomForUnsaved(int records, long bytes) => UnsavedBytes + RecordEntry.CostOf(records, bytes) <= bytesMax / 2;
+
+    /// <summary>
+    /// Looks a record up, and copies it to the caller's buffer if it fits. <paramref name="length"/>: the length of the record, 0 if there
+    /// is none. Returns false if the database has to be asked; <paramref name="since"/> is then the value to pass to <see cref="Add"/>.
+    /// </summary>
+    public bool TryRead(in StoreKey key, Span<byte> into, out int length, out int since)
+    {
+        (length, since) = (0, 0);
+        if (key.Area != StoreArea.Data)
+        {
+            return false;
+        }
+
+        var name = new RecordName(key);
+        lock (_lock)
+        {
+            since = _slots[name.Slot].Writes;
+            var entry = Find(name);
+            if (!IsValid(entry))
+            {
+                return false;
+            }
+
+            entry->WasUsed = true;
+            length = entry->Length;
+            _ = entry->Record.TryCopyTo(into);
+            return true;
+        }
+    }
+
+    /// <summary>Adds a record that was read from the database; an empty one if there is none. Does nothing if it may be stale.</summary>
+    public void Add(in StoreKey key, ReadOnlySpan<byte> record, int since)
+    {
+        if (key.Area != StoreArea.Data || key.Key.Length + record.Length > RecordBytesMax)
+        {
+            return;
+        }
+
+        var name = new RecordName(key);
+        lock (_lock)
+        {
+            if (!_isPaused && _slots[name.Slot].Writes == since)
+            {
+                Put(name, record, isSaved: true);
+            }
+        }
+    }
+
+    /// <summary>Turns <see cref="Add"/> off while the database takes changes before this table does, or on again.</summary>
+    public void Pause(bool isPaused)
+    {
+        lock (_lock)
+        {
+            _isPaused = isPaused;
+        }
+    }
+
+    /// <summary>
+    /// Takes the changes of a batch that belong to a shard, all at one moment. <paramref name="areSaved"/>: true if the database has them;
+    /// otherwise each of them <see cref="Suits"/> the table.
+    /// </summary>
+    public void Write(ReadOnlySpan<StoreChange> changes, ShardShare share, bool areSaved)
+    {
+        lock (_lock)
+        {
+            foreach (ref readonly var change in changes)
+            {
+                if (change.Key.Area != StoreArea.Data || !share.Has(change.Key.Slot))
+                {
+                    continue;
+                }
+
+                var name = new RecordName(change.Key);
+                _slots[name.Slot].Writes++;
+                if (change.Delete || Suits(change))
+                {
+                    Put(name, change.Bytes.Span, areSaved);
+                }
+                else
+                {
+                    Remove(Find(name));
+                }
+            }
+        }
+    }
+
+    /// <summary>Forgets the records of a slot that the database has dropped, unsaved ones too.</summary>
+    public void Drop(Slot slot)
+    {
+        lock (_lock)
+        {
+            ref var state = ref _slots[slot.Index];
+            for (var entry = state.Unsaved; entry is not null; entry = entry->NextUnsaved)
+            {
+                Remove(entry);
+            }
+
+            state.Outdate();
+        }
+    }
+
+    /// <summary>Forgets all records that the database has, so that reads go there again.</summary>
+    public void ForgetSaved()
+    {
+        lock (_lock)
+        {
+            foreach (ref var state in _slots.AsSpan())
+            {
+                state.Outdate();
+            }
+        }
+    }
+
+    /// <summary>Forgets all records, and frees their memory. Must not be called while some are being saved.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            while (_oldest is not null)
+            {
+                NativeMemory.Free(TakeOldest());
+            }
+
+            Array.ForEach(_index, static part => part.Set.Clear());
+            foreach (ref var state in _slots.AsSpan())
+            {
+                state.Outdate();
+                state.Unsaved = null;
+            }
+
+            (_bytes, _unsavedBytes) = (0, 0);
+        }
+    }
+
+    /// <summary>
+    /// Shows a visitor the unsaved records of the next slots, each slot whole, until it has seen <paramref name="enough"/> of them. Returns
+    /// the slot after these. <see cref="EndSaving"/> has to follow, before any saved change is written here.
+    /// </summary>
+    public int BeginSaving(int slot, int last, int enough, RecordVisitor visitor)
+    {
+        lock (_lock)
+        {
+            for (; slot <= last && _saving.Count < enough; slot++)
+            {
+                for (var entry = _slots[slot].Unsaved; entry is not null; entry = entry->NextUnsaved)
+                {
+                    entry->IsListed = false;
+                    entry->IsBeingSaved = true;
+                    _saving.Add((nint)entry);
+                    if (!entry->IsRemoved)
+                    {
+                        visitor(new StorePlace(StoreArea.Data, new Slot((ushort)slot)), entry->Key, entry->Record);
+                    }
+                }
+
+                _slots[slot].Unsaved = null;
+            }
+
+            return slot;
+        }
+    }
+
+    /// <summary>Notes whether the database has taken the records that were shown. Those that were written since stay unsaved.</summary>
+    public void EndSaving(bool areSaved)
+    {
+        lock (_lock)
+        {
+            foreach (RecordEntry* entry in _saving)
+            {
+                if (!areSaved)
+                {
+                    List(entry);
+                }
+
+                entry->IsBeingSaved = false;
+                _unsavedBytes -= entry->IsListed ? 0 : entry->Cost;
+            }
+
+            _saving.Clear();
+        }
+    }
+
+    private ref HashSet<nint>.AlternateLookup<RecordName> PartOf(int hash) => ref _index[hash >>> (32 - PartBits)];
+
+    private RecordEntry* Find(RecordName name) => PartOf(name.Hash).TryGetValue(name, out var entry) ? (RecordEntry*)entry : null;
+
+    private bool IsValid(RecordEntry* entry) => entry is not null && (entry->IsUnsaved || entry->Era == _slots[entry->Slot].Era);
+
+    private void Put(RecordName name, ReadOnlySpan<byte> record, bool isSaved)
+    {
+        var entry = Find(name);
+        if (entry is null || entry->Room < record.Length || (isSaved && entry->IsUnsaved))
+        {
+            Remove(entry);
+            if (!TryMakeRoom(RecordEntry.CostOf(1, name.Key.Length + record.Length), isNeeded: !isSaved))
+            {
+                return;
+            }
+
+            entry = RecordEntry.Allocate(name, record.Length);
+            _bytes += entry->Cost;
+            PartOf(name.Hash).Set.Add((nint)entry);
+            AddNewest(entry);
+        }
+
+        entry->Era = _slots[name.Slot].Era;
+        entry->Length = (ushort)record.Length;
+        record.CopyTo(entry->Record);
+        if (!isSaved)
+        {
+            List(entry);
+        }
+    }
+
+    private void List(RecordEntry* entry)
+    {
+        if (!entry->IsListed)
+        {
+            _unsavedBytes += entry->IsBeingSaved ? 0 : entry->Cost;
+            entry->IsListed = true;
+            entry->NextUnsaved = _slots[entry->Slot].Unsaved;
+            _slots[entry->Slot].Unsaved = entry;
+        }
+    }
+
+    // The memory of a removed entry is freed when its turn comes to be evicted.
+    private void Remove(RecordEntry* entry)
+    {
+        if (entry is not null && !entry->IsRemoved)
+        {
+            entry->IsRemoved = true;
+            PartOf(entry->Hash).Set.Remove((nint)entry);
+        }
+    }
+
+    // Room that is needed is always found, because unsaved records take half of the memory at most.
+    private bool TryMakeRoom(long bytes, bool isNeeded)
+    {
+        for (var turns = 0; _bytes + bytes > bytesMax; turns++)
+        {
+            if (!isNeeded && (_oldest is null || turns == 2 * TurnsMax))
+            {
+                return false;
+            }
+
+            var entry = TakeOldest();
+            if (entry->IsUnsaved || (entry->WasUsed && !entry->IsRemoved && turns < TurnsMax))
+            {
+                entry->WasUsed = false;
+                AddNewest(entry);
+                continue;
+            }
+
+            Remove(entry);
+            _bytes -= entry->Cost;
+            NativeMemory.Free(entry);
+        }
+
+        return true;
+    }
+
+    private RecordEntry* TakeOldest()
+    {
+        var entry = _oldest;
+        _oldest = entry->Newer;
+        return entry;
+    }
+
+    private void AddNewest(RecordEntry* entry)
+    {
+        entry->Newer = null;
+        if (_oldest is null)
+        {
+            _oldest = entry;
+        }
+        else
+        {
+            _newest->Newer = entry;
+        }
+
+        _newest = entry;
+    }
+
+    private struct SlotState
+    {
+        public RecordEntry* Unsaved; // the first of a list
+        public int Writes;
+        public int Era; // saved records of an earlier era are forgotten
+
+        public void Outdate() => (Writes, Era) = (Writes + 1, Era + 1);
+    }
+}

@@ -1,0 +1,220 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core.Placement;
+
+namespace Toystore.Storage.Rocks;
+
+// Unsaved records, on their way from the table to the database: those of some slots before these are scanned, and all of them in the
+// background when a file of the log is full. That file is deleted once the database has them in sorted files.
+internal sealed unsafe partial class Shard
+{
+    private const int SavedAtOnce = 128;
+    private const long LogBytesMost = 256 << 20;
+    private const long UnsyncedBytesFew = 256 << 10;
+    private const int SyncsAhead = 4;
+
+    // Locks are taken in this order: _trimming, _writing, _saving.
+    private readonly Lock _trimming = new(); // held while files of the log come and go
+    private readonly Lock _saving = new(); // held while records are written to the database, so that no older one follows a newer one
+    private nint _saved = Native.rocksdb_writebatch_create();
+    private volatile bool _isSavingAll;
+    private volatile bool _isCopied;
+    private volatile bool _isStuck;
+
+    /// <summary>Raised when <see cref="NeedsReplay"/> may have become true.</summary>
+    public event Action? Stuck;
+
+    /// <summary>True if scans fail until the database is opened again: it refuses unsaved records, and can get them from the log.</summary>
+    public bool NeedsReplay => _isStuck && !_isLogInDoubt;
+
+    // The more keys are in use, the longer it takes until they are written again, which is what deferring saves. A start has to replay it.
+    private long LogBytesMax => Math.Max(_tuning.LogBytesMin, Math.Min(LogBytesMost, 4 * Records.UnsavedBytes));
+
+    /// <summary>Gives back the room that the log takes, unless that is little. For the thread that holds the pen only.</summary>
+    public void TrimLog()
+    {
+        if (_log?.Length >= _tuning.LogBytesMin / 16)
+        {
+            BeginToSaveAll(trimsLog: true);
+        }
+    }
+
+    /// <summary>Runs an action while the database has all completed writes, and no file of the log comes or goes.</summary>
+    /// <exception cref="StoreException">The database takes no writes.</exception>
+    public void WhileAllIsSaved(Action<nint> copy)
+    {
+        using var lease = Use();
+        lock (_trimming)
+        {
+            lock (_writing)
+            {
+                _isCopied = true;
+            }
+
+            try
+            {
+                Save(SlotRange.All);
+                copy(_db);
+            }
+            finally
+            {
+                _isCopied = false;
+            }
+        }
+    }
+
+    // The first pass lets writes in between. The second one has little left to do.
+    private nint CreateSnapshot(ReadOnlySpan<SlotRange> slots)
+    {
+        Save(slots);
+        lock (_saving)
+        {
+            Save(slots);
+            return Native.rocksdb_create_snapshot(_db);
+        }
+    }
+
+    private void Save(params ReadOnlySpan<SlotRange> slots)
+    {
+        foreach (var range in slots)
+        {
+            if (!TrySave(range))
+            {
+                throw new StoreException(Trouble!.Sentence);
+            }
+        }
+    }
+
+    private bool TrySave(SlotRange slots)
+    {
+        for (var slot = slots.First; slot <= slots.Last && Records.UnsavedBytes > 0; )
+        {
+            bool fails;
+            lock (_saving)
+            {
+                slot = Records.BeginSaving(slot, slots.Last, SavedAtOnce, AddSaved);
+                fails = Fails(WriteToDatabase(_saved));
+                Records.EndSaving(areSaved: !fails);
+                Empty(ref _saved);
+            }
+
+            if (fails)
+            {
+                _isStuck = true;
+                Stuck?.Invoke();
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    [SkipLocalsInit]
+    private void AddSaved(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
+        Put(_saved, StoreKeyBytes.Write(place, key, stackalloc byte[StoreKeyBytes.LengthMax]), record, delete: false);
+
+    private void SaveIfDue()
+    {
+        if (_log!.Length >= LogBytesMax || Records.IsCrowded)
+        {
+            BeginToSaveAll(trimsLog: _log.Length >= _tuning.LogBytesMin);
+        }
+    }
+
+    private void BeginToSaveAll(bool trimsLog)
+    {
+        if (!_isSavingAll && Trouble is null && _gate.TryEnter())
+        {
+            _isSavingAll = true;
+            try
+            {
+                new Thread(trims => SaveAll((bool)trims!)) { IsBackground = true, Name = "toystore-save" }.UnsafeStart(trimsLog);
+            }
+            catch (OutOfMemoryException)
+            {
+                _isSavingAll = false; // the system has no thread to spare: the next write tries again
+                _gate.Exit();
+            }
+        }
+    }
+
+    private void SaveAll(bool trimsLog)
+    {
+        try
+        {
+            lock (_trimming)
+            {
+                if (!trimsLog)
+                {
+                    _ = TrySave(SlotRange.All);
+                }
+                else if (SwitchLog() is { } full && TrySave(SlotRange.All) && !Fails(Flush()))
+                {
+                    _log!.Delete(full);
+                }
+            }
+        }
+        catch (Exception problem) when (ShardLog.IsOfDisk(problem))
+        {
+            _ = Fails(NativeError.Of(problem.Message, _directory));
+        }
+        finally
+        {
+            _isSavingAll = false;
+            _gate.Exit();
+        }
+    }
+
+    // Returns the path of the file that is full; null after a failure.
+    private string? SwitchLog()
+    {
+        var next = _log!.CreateNext();
+
+        // Writes wait for the last sync, so those before it leave it as little as they can.
+        for (var (syncs, synced) = (0, 0L); syncs < SyncsAhead && _log.Length - synced > UnsyncedBytesFew; syncs++)
+        {
+            synced = _log.Length;
+            SyncLog();
+        }
+
+        lock (_writing)
+        {
+            SyncLog();
+            if (Trouble is null)
+            {
+                return _log.SwitchTo(next);
+            }
+        }
+
+        next.File.Dispose();
+        return null;
+    }
+
+    // Also runs before each sorted file is written. If that had later changes than the log after a power cut, a replay would undo some.
+    private void SyncLog()
+    {
+        if (Fails(_log?.Sync() ?? default))
+        {
+            _isLogInDoubt = true;
+        }
+    }
+
+    private NativeError Flush()
+    {
+        byte* text = null;
+        var options = Native.rocksdb_flushoptions_create(); // it waits by default
+        Native.rocksdb_flush(_db, options, &text);
+        Native.rocksdb_flushoptions_destroy(options);
+        return NativeError.Take(text, _directory);
+    }
+}
+
+/// <summary>The slots of <see cref="StoreArea.Data"/> from one to another; none if the last is before the first.</summary>
+internal readonly record struct SlotRange(int First, int Last)
+{
+    /// <summary>All slots.</summary>
+    public static SlotRange All => new(0, Slot.Count - 1);
+
+    /// <summary>Returns the slots between two places; none if these are in another area.</summary>
+    public static SlotRange Of(StorePlace first, StorePlace last) =>
+        first.Area == StoreArea.Data ? new SlotRange(first.Slot.Index, last.Slot.Index) : new SlotRange(0, -1);
+}

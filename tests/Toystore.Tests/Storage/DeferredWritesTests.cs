@@ -1,0 +1,242 @@
+using System.Runtime.Versioning;
+using Toystore.Core.Placement;
+using Toystore.Storage;
+
+namespace Toystore.Tests.Storage;
+
+/// <summary>Small records are in the log and in memory long before the database has them. Nobody can tell.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class DeferredWritesTests : IDisposable
+{
+    private const int Large = 5000;
+
+    private readonly TemporaryDirectory _temporary = new();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _temporary.Dispose();
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 32 << 10)]
+    [InlineData(3, 16 << 20)]
+    public async Task Reads_scans_names_checkpoints_and_restarts_show_what_was_written(int seed, int tableBytes)
+    {
+        var (random, expected) = (new Random(seed), new Dictionary<string, int>());
+        for (var (start, number) = (0, 0); start < 4; start++)
+        {
+            await using var store = Open(_temporary["store"], tableBytes);
+            await AssertHoldsAsync(store, expected);
+            for (var step = 0; step < 4000; step++)
+            {
+                var key = $"{{{random.Next(10)}}}{random.Next(30)}";
+                Assert.Equal(expected.GetValueOrDefault(key), await ReadAsync(store, key));
+                switch (random.Next(300))
+                {
+                    case 0:
+                        Assert.Equal(StoreWrite.Done, await store.DropSlotAsync(StoreArea.Data, Slot.Of(key), Cancel));
+                        expected = expected.Where(other => Slot.Of(other.Key) != Slot.Of(key)).ToDictionary();
+                        break;
+                    case 1:
+                        await AssertHoldsAsync(store, expected);
+                        break;
+                    case < 20:
+                        await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data(key)), Durability.Os, Cancel);
+                        expected.Remove(key);
+                        break;
+                    case var kind:
+                        await WriteAsync(store, expected[key] = ++number, kind < 30 ? Large : random.Next(4, 300), key);
+                        break;
+                }
+            }
+
+            if (start % 2 == 1)
+            {
+                await store.CheckpointAsync(_temporary[$"copy {start}"], Cancel);
+                await WriteAsync(store, -1, 4, "afterwards");
+                await using var copy = Open(_temporary[$"copy {start}"]);
+                await AssertHoldsAsync(copy, expected);
+                expected["afterwards"] = -1;
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_key_that_is_written_again_and_again_takes_the_room_of_one_record()
+    {
+        await using var store = RocksDbStore.Open(
+            new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 },
+            TimeProvider.System
+        );
+        for (var number = 1; number <= 10_000; number++)
+        {
+            await WriteAsync(store, number, 1000, "k");
+        }
+
+        Assert.InRange(store.State.BytesUsed, 1000, 2 << 20); // RocksDB takes memory by the MiB
+    }
+
+    [Fact]
+    public async Task A_full_file_of_the_log_is_deleted_and_what_it_had_is_kept()
+    {
+        string first;
+        await using (var store = Open(_temporary["store"]))
+        {
+            await WriteAsync(store, 1, 4, "early");
+            await WriteAsync(store, 2, 4, "early");
+            first = StoreFiles.Log(_temporary["store"]);
+            for (var number = 1; number <= 400; number++)
+            {
+                await WriteAsync(store, number, 1000, "late");
+            }
+        }
+
+        Assert.False(File.Exists(first));
+        await using var again = Open(_temporary["store"]);
+        await AssertHoldsAsync(again, new() { ["early"] = 2, ["late"] = 400 });
+    }
+
+    [Fact]
+    public async Task A_log_cut_at_any_byte_has_the_batches_before_the_cut()
+    {
+        using var disk = new SmallDisk(mebibytes: 64); // syncs cost nothing there
+        await using var store = Open(disk["store"]);
+        var ends = new List<long>();
+        for (var number = 1; number <= 3; number++)
+        {
+            await WriteAsync(store, number, 4, "a", "b");
+            ends.Add(new FileInfo(StoreFiles.Log(disk["store"])).Length);
+        }
+
+        for (var cut = 0; cut <= ends[^1]; cut++)
+        {
+            using (var log = File.OpenWrite(StoreFiles.Log(StoreFiles.Copy(disk["store"], disk["cut"]))))
+            {
+                log.SetLength(cut);
+            }
+
+            await using (var opened = Open(disk["cut"]))
+            {
+                var whole = ends.Count(end => end <= cut);
+                Assert.Equal((whole, whole), (await ReadAsync(opened, "a"), await ReadAsync(opened, "b")));
+            }
+
+            Directory.Delete(disk["cut"], recursive: true);
+        }
+    }
+
+    // Sorted files have some of the latest writes, and the log is replayed over them.
+    [Fact]
+    public async Task A_power_cut_leaves_the_writes_up_to_some_moment_and_none_after_it()
+    {
+        using var disk = new PowerCutDisk();
+        await using (var store = Open(disk["store"]))
+        {
+            await store.WriteAsync(new StoreBatch().Put(StoreKey.Data("{s}a"), BitConverter.GetBytes(1)), Durability.Fsync, Cancel);
+            await WriteAsync(store, 2, 4, "{s}a", "{s}b");
+            await store.CheckpointAsync(_temporary["copy"], Cancel); // which writes a sorted file
+            disk.CutPower(letGo: () => store.DisposeAsync().AsTask().Wait(Cancel));
+        }
+
+        await using var again = Open(disk["store"]);
+        await AssertHoldsAsync(again, new() { ["{s}a"] = 2, ["{s}b"] = 2 });
+    }
+
+    [Fact]
+    public async Task Scans_show_unsaved_records_on_a_disk_so_full_that_the_database_takes_none()
+    {
+        using var disk = new SmallDisk(mebibytes: 64);
+        var time = new ManualTime(); // the store does not notice that the disk is full until it moves
+        await using var store = RocksDbStore.Open(
+            new RocksDbStoreOptions
+            {
+                Directory = disk["store"],
+                Shards = 1,
+                FreeBytesReserve = 16 << 20,
+            },
+            time
+        );
+        await WriteAsync(store, 1, 4, "k");
+        disk.Fill();
+        await Assert.ThrowsAsync<StoreException>(() => store.CheckpointAsync(_temporary["copy"], Cancel).AsTask());
+        await WriteAsync(store, 2, 4, "k"); // the last page of the log has room
+        Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Os, Cancel));
+        time.Advance(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<StoreException>(() => ScanAsync(store));
+
+        // Once the writer has answered this, it has replayed the log.
+        Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Fsync, Cancel));
+        await AssertHoldsAsync(store, new() { ["k"] = 2 });
+    }
+
+    [Fact]
+    public async Task No_reader_sees_half_of_a_batch_or_less_than_one_before_it()
+    {
+        await using var store = Open(_temporary["store"], tableBytes: 4 << 10);
+        await WriteAsync(store, 1, 4, "{s}a", "{s}b");
+        var seen = new int[3]; // by each reader
+        var writing = Task.Run(WriteAllAsync, Cancel);
+        await Task.WhenAll([writing, .. seen.Select((_, reader) => Task.Run(() => ReadAllAsync(reader), Cancel))]);
+
+        async Task WriteAllAsync()
+        {
+            for (var number = 2; number <= 5000; number++)
+            {
+                await WriteAsync(store, number, number % 7 == 0 ? Large : 4 + (number % 200), "{s}a", "{s}b");
+                Assert.Equal(number, await ReadAsync(store, "{s}b"));
+            }
+        }
+
+        async Task ReadAllAsync(int reader)
+        {
+            while (!writing.IsCompleted)
+            {
+                var least = seen.Max();
+                var number = reader == 0 ? Assert.Single((await ScanAsync(store)).Values.Distinct()) : await ReadAsync(store, "{s}a");
+                Assert.True(number >= least, $"{number} after {least}");
+                Volatile.Write(ref seen[reader], number);
+                await Task.Yield();
+            }
+        }
+    }
+
+    private static RocksDbStore Open(string directory, int tableBytes = 1 << 20) =>
+        RocksDbStore.Open(
+            new RocksDbStoreOptions
+            {
+                Directory = directory,
+                Shards = 1,
+                WriteBufferBytes = 64 << 10,
+                RecordCacheBytes = tableBytes,
+                FreeBytesReserve = 0,
+            },
+            TimeProvider.System
+        );
+
+    private static async Task WriteAsync(RocksDbStore store, int number, int length, params string[] keys)
+    {
+        var (batch, record) = (new StoreBatch(), new byte[length]);
+        BitConverter.TryWriteBytes(record, number);
+        Array.ForEach(keys, key => batch.Put(StoreKey.Data(key), record));
+        Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+    }
+
+    private static async Task<int> ReadAsync(RocksDbStore store, string key) =>
+        await store.GetAsync(StoreKey.Data(key), Cancel) is { Status: not StoreReadStatus.Absent } read
+            ? BitConverter.ToInt32(read.Bytes.Span)
+            : 0;
+
+    private static async Task<Dictionary<string, int>> ScanAsync(RocksDbStore store)
+    {
+        var page = await store.ScanAsync(StoreArea.Data, default, null, new Slot(Slot.Count - 1), 1000, int.MaxValue, Cancel);
+        return page.Records.ToDictionary(record => record.Key.Key.ToString(), record => BitConverter.ToInt32(record.Bytes.Span));
+    }
+
+    private static async Task AssertHoldsAsync(RocksDbStore store, Dictionary<string, int> expected)
+    {
+        var (names, shown) = (await store.NamesAsync(default, default, 1000, Cancel), new List<int>());
+        await store.ShowKeysAsync(names!, (in _, _, record) => shown.Add(BitConverter.ToInt32(record)), Cancel);
+        Assert.Equal(expected.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value), shown);
+        Assert.Equal(expected, await ScanAsync(store));
+    }
+}

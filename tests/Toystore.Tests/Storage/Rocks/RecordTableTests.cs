@@ -1,0 +1,136 @@
+using System.Text;
+using Toystore.Core.Placement;
+using Toystore.Storage;
+using Toystore.Storage.Rocks;
+
+namespace Toystore.Tests.Storage.Rocks;
+
+public sealed class RecordTableTests : IDisposable
+{
+    private const int Bytes = 1 << 20;
+
+    private readonly RecordTable _table = new(Bytes);
+
+    public void Dispose() => _table.Clear();
+
+    [Fact]
+    public void What_was_written_is_read_and_what_was_removed_is_known_to_be_gone()
+    {
+        Assert.Null(Read("k"));
+        Write("k", "one");
+        Assert.Equal("one", Read("k"));
+        Write("k", "one that is much longer");
+        Assert.Equal("one that is much longer", Read("k"));
+        Write("k", null);
+        Assert.Equal("", Read("k"));
+    }
+
+    [Fact]
+    public void Nothing_is_added_while_the_database_is_ahead_of_the_table()
+    {
+        _table.Pause(true);
+        _table.Add(StoreKey.Data("k"), "old"u8, Miss("k"));
+        Assert.Null(Read("k"));
+    }
+
+    [Fact]
+    public void What_was_read_before_a_write_is_not_added_after_it()
+    {
+        var before = Miss("k");
+        Write("k", new string('x', 5000));
+        _table.Add(StoreKey.Data("k"), "old"u8, before);
+        Assert.Null(Read("k"));
+        _table.Add(StoreKey.Data("k"), "new"u8, Miss("k"));
+        Assert.Equal("new", Read("k"));
+    }
+
+    [Fact]
+    public void The_oldest_records_are_evicted_to_keep_the_bound_unless_they_are_unsaved_or_in_use()
+    {
+        Write("unsaved", "one", isSaved: false);
+        Write("used", "two");
+        for (var i = 0; i < 100_000; i++)
+        {
+            Write($"k{i}", $"v{i}");
+            Assert.Equal("two", Read("used"));
+            Assert.InRange(_table.Bytes, 1, Bytes);
+        }
+
+        Assert.Equal(("one", null, "v95000"), (Read("unsaved"), Read("k0"), Read("k95000")));
+    }
+
+    [Fact]
+    public void Unsaved_records_stay_when_the_others_are_forgotten()
+    {
+        Write("saved", "one");
+        Write("unsaved", "two", isSaved: false);
+        _table.ForgetSaved();
+        Assert.Equal((null, "two"), (Read("saved"), Read("unsaved")));
+    }
+
+    [Fact]
+    public void A_key_is_saved_once_however_often_it_was_written()
+    {
+        for (var length = 1; length <= 100; length++)
+        {
+            Write("k", new string('x', length), isSaved: false);
+        }
+
+        Assert.Equal([new string('x', 100)], Save());
+        Assert.Equal(0, _table.UnsavedBytes);
+        Assert.Empty(Save());
+    }
+
+    [Fact]
+    public void A_record_stays_unsaved_if_it_is_written_while_it_is_saved_or_if_saving_fails()
+    {
+        Write("k", "one", isSaved: false);
+        Assert.Equal(["one"], Save(meanwhile: () => Write("k", "two", isSaved: false)));
+        Assert.Equal(["two"], Save(succeeds: false));
+        Assert.Equal(["two"], Save());
+        Assert.Equal(0, _table.UnsavedBytes);
+    }
+
+    [Fact]
+    public void An_unsaved_record_is_not_saved_over_what_the_database_has_taken_since()
+    {
+        foreach (var key in (string[])["removed", "large", "dropped"])
+        {
+            Write(key, "old", isSaved: false);
+        }
+
+        Write("removed", null);
+        Write("large", new string('x', 5000));
+        _table.Drop(Slot.Of("dropped"));
+        Assert.Empty(Save());
+        Assert.Equal(("", null, null), (Read("removed"), Read("large"), Read("dropped")));
+    }
+
+    private List<string> Save(Action? meanwhile = null, bool succeeds = true)
+    {
+        var saved = new List<string>();
+        _table.BeginSaving(0, Slot.Count - 1, int.MaxValue, (in _, _, record) => saved.Add(Encoding.ASCII.GetString(record)));
+        meanwhile?.Invoke();
+        _table.EndSaving(succeeds);
+        return saved;
+    }
+
+    private void Write(string key, string? record, bool isSaved = true) =>
+        _table.Write(
+            [new StoreChange(StoreKey.Data(key), Encoding.ASCII.GetBytes(record ?? ""), record is null)],
+            new ShardShare(0, 1),
+            isSaved
+        );
+
+    private int Miss(string key)
+    {
+        Assert.False(_table.TryRead(StoreKey.Data(key), [], out _, out var since));
+        return since;
+    }
+
+    private string? Read(string key)
+    {
+        var into = new byte[200];
+        return _table.TryRead(StoreKey.Data(key), into, out var length, out _) ? Encoding.ASCII.GetString(into, 0, length) : null;
+    }
+}

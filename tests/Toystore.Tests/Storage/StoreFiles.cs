@@ -1,0 +1,29 @@
+namespace Toystore.Tests.Storage;
+
+/// <summary>The files of a store with one shard.</summary>
+internal static class StoreFiles
+{
+    /// <summary>Returns the one log that is not empty, as RocksDB's own is.</summary>
+    public static string Log(string store) => Assert.Single(Logs(store));
+
+    /// <summary>Returns the logs that are not empty, the oldest first.</summary>
+    public static string[] Logs(string store) =>
+        [
+            .. Directory
+                .GetFiles(Path.Combine(store, "shard-00"), "*.log")
+                .Where(log => new FileInfo(log) is { Exists: true, Length: > 0 })
+                .Order(StringComparer.Ordinal),
+        ];
+
+    /// <summary>Copies the files, as a process that is killed leaves them.</summary>
+    public static string Copy(string store, string to)
+    {
+        Directory.CreateDirectory(Path.Combine(to, "shard-00"));
+        foreach (var file in Directory.GetFiles(store, "*", SearchOption.AllDirectories))
+        {
+            File.Copy(file, Path.Combine(to, Path.GetRelativePath(store, file)));
+        }
+
+        return to;
+    }
+}
