@@ -9,6 +9,8 @@ namespace Toystore.Node;
 /// <summary>Answers requests that were sent together. What they store reaches the disk together, too.</summary>
 internal sealed partial class PeerService
 {
+    private readonly Replica.Group?[] _spareGroups = new Replica.Group?[2]; // by durability
+
     private ValueTask<PeerReply> AnswerAsync(
         ClusterSnapshot snapshot,
         in PeerCall call,
@@ -23,7 +25,12 @@ internal sealed partial class PeerService
         }
 
         var group = Join(snapshot, call, many, joined);
-        var storing = group?.WriteAsync() ?? default;
+        ValueTask storing;
+        using (GatheredWrites.Pause()) // these are gathered already
+        {
+            storing = group?.WriteAsync() ?? default;
+        }
+
         Task? ending = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         for (var index = 0; index < replies.Length; index++)
         {
@@ -104,7 +111,7 @@ internal sealed partial class PeerService
     private Replica.Group? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, int[] joined)
     {
         Replica.Group? group = null;
-        Durability? durability = null;
+
         for (var index = 0; index < joined.Length; index++)
         {
             joined[index] = -1;
@@ -117,10 +124,15 @@ internal sealed partial class PeerService
                 continue;
             }
 
-            durability ??= write.Durability;
-            group ??= new Replica.Group(copies.Replica, write.Durability);
+            if (group is null)
+            {
+                group = Interlocked.Exchange(ref _spareGroups[(int)write.Durability], null)
+                    ?? new Replica.Group(copies.Replica, write.Durability);
+                group.Expect(joined.Length);
+            }
+
             var change = new Arrived(write.Container, ArrivalOf(write, since) with { Completes = write.Completes });
-            if (write.Durability == durability && group.TryJoin(StoreKey.Data(write.Key), change))
+            if (write.Durability == group.Durability && group.TryJoin(StoreKey.Data(write.Key), change))
             {
                 joined[index] = group.Count - 1;
             }
@@ -140,6 +152,12 @@ internal sealed partial class PeerService
                     : LocalWrite.Refused(CopyRefusal.NotWritable);
                 replies[index] = ReplyTo((PeerRequest.Store)many.Each[index], local, group[number]);
             }
+        }
+
+        if (group is not null)
+        {
+            group.Clear();
+            _spareGroups[(int)group.Durability] = group;
         }
     }
 

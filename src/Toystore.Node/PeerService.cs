@@ -34,6 +34,8 @@ internal sealed partial class PeerService(
     MembershipLoop? membership
 ) : IPeerHandler
 {
+    private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
+
     /// <inheritdoc/>
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
     {
@@ -300,7 +302,7 @@ internal sealed partial class PeerService(
             && highest is not null
             && !write.Container.Context.Covers(highest.Dot)
             && !IsReplaced(write.Newest, local.Result);
-        return new PeerReply.Stored(isHigher ? highest!.Dot.Time : default);
+        return isHigher ? new PeerReply.Stored(highest!.Dot.Time) : Stored;
     }
 
     // A write that was replaced before it came here had been seen by then: it is the earlier one, and must not be brought above the other.

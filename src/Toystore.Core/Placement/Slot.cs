@@ -39,12 +39,20 @@ public readonly record struct Slot(ushort Index) : IComparable<Slot>
 /// <summary>CRC-16/XMODEM: polynomial 0x1021, initial value 0, no reflection, check("123456789") = 0x31C3.</summary>
 public static class Crc16
 {
+    // Four tables: the checksums of each byte, followed by none to three zeros. They take four bytes in one step.
     private static readonly ushort[] Table = BuildTable();
 
     /// <summary>Returns the checksum of <paramref name="bytes"/>.</summary>
     public static ushort Xmodem(ReadOnlySpan<byte> bytes)
     {
         ushort crc = 0;
+        for (; bytes.Length >= 4; bytes = bytes[4..])
+        {
+            crc = (ushort)(
+                Table[768 + ((crc >> 8) ^ bytes[0])] ^ Table[512 + ((byte)crc ^ bytes[1])] ^ Table[256 + bytes[2]] ^ Table[bytes[3]]
+            );
+        }
+
         foreach (var b in bytes)
         {
             crc = (ushort)((crc << 8) ^ Table[(crc >> 8) ^ b]);
@@ -55,10 +63,10 @@ public static class Crc16
 
     private static ushort[] BuildTable()
     {
-        var table = new ushort[256];
+        var table = new ushort[4 * 256];
         for (var i = 0; i < table.Length; i++)
         {
-            var crc = (ushort)(i << 8);
+            var crc = i < 256 ? (ushort)(i << 8) : table[i - 256];
             for (var bit = 0; bit < 8; bit++)
             {
                 crc = (crc & 0x8000) != 0 ? (ushort)((crc << 1) ^ 0x1021) : (ushort)(crc << 1);

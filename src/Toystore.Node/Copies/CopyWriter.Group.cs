@@ -21,10 +21,16 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         private readonly List<Part> _parts = [];
         private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
         private int _phase;
-        private int _lastCount;
+        private int _expected;
+
+        /// <summary>The durability of all changes.</summary>
+        public Durability Durability => durability;
 
         /// <summary>The number of changes that have joined, including those that the copy contained already.</summary>
         public int Count => _members.Count;
+
+        /// <summary>Makes room for the changes that are about to join.</summary>
+        public void Expect(int changes) => _members.EnsureCapacity(_expected = changes);
 
         /// <summary>
         /// Adds a change. Returns false if it has to wait for anything or is refused: it then left no trace, and has to take the way of a
@@ -123,7 +129,6 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         /// <summary>Forgets the changes, whose outcomes are known.</summary>
         public void Clear()
         {
-            _lastCount = _members.Count;
             _members.Clear();
             _parts.Clear();
             _storing.Clear();
@@ -170,7 +175,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
                 }
             }
 
-            _parts.Add(new Part(number, new StoreBatch { MakesRoom = makesRoom, Expected = _lastCount }));
+            _parts.Add(new Part(number, new StoreBatch { MakesRoom = makesRoom, Expected = _expected - _members.Count }));
             return _parts.Count - 1;
         }
 
@@ -232,7 +237,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         private struct Member(KeyTurns<THeld>.Turn turn, in LocalWrite changed)
         {
             public readonly KeyTurns<THeld>.Turn Turn = turn;
-            public readonly LocalWrite Changed = changed;
+            public readonly (Container Result, Dot Newest, VersionVector Seen) Changed = (changed.Result, changed.Newest, changed.Seen);
             public TTrace Trace;
             public THeld Next;
             public int Part; // -1 if the copy contained the change already

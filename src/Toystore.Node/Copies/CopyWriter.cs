@@ -130,6 +130,11 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     private StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
     {
+        if (!_hasBeenWritable && written == StoreWrite.Done)
+        {
+            _hasBeenWritable = true;
+        }
+
         if (written != StoreWrite.Done && newest != default)
         {
             // A dot that was sent but is not here must never be followed by another of the same actor. So the actor changes before anybody
@@ -145,7 +150,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     /// <summary>True if a copy that stays the same is on the disk already, as durably as requested.</summary>
     protected bool IsOnDisk(in THeld held, in THeld next, Durability durability) =>
-        Vouches() && IsSame(held, next) && (durability == Durability.Os || !_anyOsWrites);
+        IsSame(held, next) && Vouches() && (durability == Durability.Os || !_anyOsWrites);
 
     /// <summary>Notes that not all writes are synced, if one with this durability is about to begin.</summary>
     protected void NoteUnsynced(Durability durability)

@@ -23,14 +23,14 @@ internal sealed class DotMint
 {
     private static readonly TimeSpan BetweenComplaints = TimeSpan.FromSeconds(10);
 
-    // Guards all fields below.
+    // Guards changes of all fields below. The actor and the last reading, which only rises, are read without it.
     private readonly Lock _lock = new();
     private readonly NodeId _self;
     private readonly TimeProvider _time;
     private readonly NodeRandom _random;
     private readonly TimeSpan _skewMax;
     private readonly ILogger _logger;
-    private HybridClock _clock;
+    private volatile HybridClock _clock;
     private long _complainedAt;
     private SlotSet? _forgotten; // replaced, never modified; null for none
 
@@ -43,16 +43,7 @@ internal sealed class DotMint
     }
 
     /// <summary>The current actor.</summary>
-    public ActorId Actor
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _clock.Actor;
-            }
-        }
-    }
+    public ActorId Actor => _clock.Actor;
 
     /// <summary>The current reading of the clock. No dot minted here so far is later.</summary>
     public HybridTime Reading
@@ -80,6 +71,11 @@ internal sealed class DotMint
     /// <summary>Advances the clock past the dots that others have seen. A dot too far ahead is ignored, and logged.</summary>
     public void Observe(VersionVector seen)
     {
+        if (VersionVector.UpTo(_clock.Last).Covers(seen))
+        {
+            return;
+        }
+
         lock (_lock)
         {
             _clock.Raise(seen.Floor);
@@ -97,6 +93,11 @@ internal sealed class DotMint
     /// <summary>Advances the clock past a reading made elsewhere, unless that is too far ahead.</summary>
     public void Observe(HybridTime reading)
     {
+        if (reading <= _clock.Last)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             _clock.TryObserve(reading, UnixTime.From(_time.GetUtcNow()));

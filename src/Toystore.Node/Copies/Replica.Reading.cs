@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -43,6 +44,7 @@ internal sealed partial class Replica
     /// <paramref name="unknowing"/>: true if this node may once have known more. Returns false if that is not possible; the caller then has
     /// to use <see cref="ReadAsync"/>.
     /// </summary>
+    [SkipLocalsInit]
     public bool TryReadDigest(Key key, out ulong digest, out bool unknowing)
     {
         (digest, unknowing) = (0, true);
@@ -72,8 +74,9 @@ internal sealed partial class Replica
 
     /// <summary>
     /// Copies the value that a reader sees where the last write wins. <paramref name="length"/>: the length of the value, -1 if there is
-    /// none. <paramref name="digest"/>: see <see cref="TryReadDigest"/>. Returns false if the disk has to be read, if <paramref name="into"/> is too small, or if this node may once have known more;
-    /// the caller then has to use <see cref="ReadAsync"/>.
+    /// none. <paramref name="digest"/>: see <see cref="TryReadDigest"/>. Returns false if the disk has to be read, if
+    /// <paramref name="into"/> is too small, or if this node may once have known more; the caller then has to use
+    /// <see cref="ReadAsync"/>.
     /// </summary>
     public bool TryReadLastValue(Key key, UnixTime now, Span<byte> into, out int length, out ulong digest)
     {
@@ -162,6 +165,7 @@ internal sealed partial class Replica
     /// be read, or if the record may be large and has no head: large records have one only from <see cref="ClusterLevel.OfLargeRecords"/>
     /// on.
     /// </remarks>
+    [SkipLocalsInit]
     protected override bool TryReadToReplace(StoreKey place, int bytes, out HeldContainer held)
     {
         held = default;

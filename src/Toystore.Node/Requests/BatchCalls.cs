@@ -12,11 +12,11 @@ namespace Toystore.Node.Requests;
 /// Requests about many keys to other nodes; those to one node travel together. For one batch only, since late answers come after its end.
 /// One waiter at a time.
 /// </summary>
-internal sealed class BatchCalls(CoordinationParts parts) : Gathering
+internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Gathering
 {
     private const long MessageBytesMax = FrameFormat.BulkBytesMin - 1024; // larger ones would travel on another lane, and be overtaken
 
-    private readonly List<Call> _calls = [];
+    private readonly List<Call> _calls = new(expected);
     private readonly List<NodeId> _receivers = [];
     private int _underway;
     private volatile bool _isDue;
@@ -25,7 +25,7 @@ internal sealed class BatchCalls(CoordinationParts parts) : Gathering
     public int Count => _calls.Count;
 
     /// <summary>The nodes that are asked. The fewer they are, the fewer messages.</summary>
-    public IReadOnlyList<NodeId> Receivers => _receivers;
+    public ReadOnlySpan<NodeId> Receivers => CollectionsMarshal.AsSpan(_receivers);
 
     /// <summary>True if all requests have been answered, or will not be.</summary>
     public bool AreOver => Volatile.Read(ref _underway) == 0;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -53,12 +54,12 @@ internal sealed class BatchedWrites
     public WriteOutcome? this[int index] => _writes[index].Outcome;
 
     /// <summary>
-    /// Adds a write. <paramref name="question"/>: the number of the question for the last write before it; -1 if there is none.
+    /// Adds a write. <paramref name="question"/>: the number of the question for what another owner holds; -1 if there is none.
     /// </summary>
-    public void Add(Key key, Slot slot, in ClientWrite change, int question, bool hasOtherOwners)
+    public void Add(in PlainWrite write, int question, bool hasOtherOwners)
     {
-        _writes.Add(new BatchedWrite(key, slot, change, question));
-        Bytes += change.Value!.Value.Bytes.Length;
+        _writes.Add(new BatchedWrite(write, question));
+        Bytes += write.Value.Length;
         HaveOtherOwners |= hasOtherOwners;
     }
 
@@ -90,7 +91,7 @@ internal sealed class BatchedWrites
         // Whoever waits for a write may have been told that its outcome is unknown, and have written again. So it does not begin any more.
         var storing = deadline.HasPassed(_parts.Time) ? default : Store(questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
-        var calls = _calls = new BatchCalls(_parts);
+        var calls = _calls = new BatchCalls(_parts, Count * (cluster.Topology.Quorums.Copies - 1));
         AddCalls(cluster, calls);
         calls.Send(deadline);
         if (_storing is not null)
@@ -138,25 +139,37 @@ internal sealed class BatchedWrites
         }
 
         _group ??= new Replica.Group(_parts.Replica, _parts.Limits.Durability.ToStore());
+        _group.Expect(Count);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Question >= 0)
-            {
-                if (questions![write.Question].Reply is not PeerReply.LastWrite { Unknowing: false } last)
-                {
-                    continue;
-                }
-
-                write.Change = write.Change with { Last = last.Dot };
-            }
-
-            if (_group.TryJoin(StoreKey.Data(write.Key), write.Change))
+            if (KnowsEarlier(ref write, questions) && _group.TryJoin(new StoreKey(StoreArea.Data, write.Slot, write.Key), write.Change))
             {
                 write.Joined = _group.Count - 1;
             }
         }
 
         return _group.WriteAsync();
+    }
+
+    // True if a write will replace all that was done before it began: it gets its dot above the last write of another owner or, under the
+    // policy Replace, covers this node's copy, which has to be whole, and the same as the other owner's.
+    private bool KnowsEarlier(ref BatchedWrite write, BatchCalls? questions)
+    {
+        var answer = write.Question < 0 ? null : questions![write.Question].Reply;
+        if (write.Plain.Replaces && HaveOtherOwners)
+        {
+            return _parts.Replica.TryReadDigest(write.Key, out var digest, out var unknowing)
+                && !unknowing
+                && (write.Question < 0 || (answer is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest));
+        }
+
+        if (answer is not PeerReply.LastWrite { Unknowing: false } last)
+        {
+            return write.Question < 0;
+        }
+
+        write.Last = last.Dot;
+        return true;
     }
 
     // Sets the outcomes of writes to keys that no other node has.
@@ -294,16 +307,49 @@ internal sealed class BatchedWrites
         }
     }
 
-    private struct BatchedWrite(Key key, Slot slot, ClientWrite change, int question)
+    private struct BatchedWrite(in PlainWrite plain, int question)
     {
-        public readonly Key Key = key;
-        public readonly Slot Slot = slot;
+        public readonly PlainWrite Plain = plain;
         public readonly int Question = question;
-        public ClientWrite Change = change;
+        public Dot Last;
         public int Joined = -1; // its number in the group
         public int FirstCall;
         public int Calls; // to other owners; 0 if nothing has been stored
         public int Needed;
         public WriteOutcome? Outcome;
+
+        public readonly Key Key => Plain.Key;
+
+        public readonly Slot Slot => Plain.Slot;
+
+        public readonly ClientWrite Change =>
+            new(new Value(Plain.Value), default, IsLastWrite: !Plain.Replaces, RequestId: null, Above: default)
+            {
+                Last = Last,
+                CoversHeld = Plain.Replaces,
+                Since = Plain.Since,
+            };
     }
+}
+
+/// <summary>A write of a batch, with a copy of its key and its value in one array.</summary>
+internal readonly struct PlainWrite(Slot slot, Key key, ReadOnlySpan<byte> value, bool replaces)
+{
+    private readonly byte[] _bytes = [.. key.Span, .. value];
+    private readonly int _keyLength = key.Length;
+
+    /// <summary>The key.</summary>
+    public Key Key => Key.From(_bytes.AsMemory(0, _keyLength));
+
+    /// <summary>The value.</summary>
+    public ReadOnlyMemory<byte> Value => _bytes.AsMemory(_keyLength);
+
+    /// <summary>The slot of the key.</summary>
+    public Slot Slot => slot;
+
+    /// <summary>True if the key has the policy <see cref="ConflictPolicy.Replace"/>.</summary>
+    public bool Replaces => replaces;
+
+    /// <summary>The number of the topology in which the slot last changed.</summary>
+    public ulong Since { get; init; }
 }

@@ -21,11 +21,11 @@ internal sealed partial class Coordinator
     private static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
 
     /// <summary>
-    /// Returns the number of owners, this one included, that have to say what they hold before a plain last write gets its dot. Null if it
-    /// is no such write, since the key has the policy <see cref="ConflictPolicy.Replace"/>.
+    /// Returns the number of owners, this one included, that have to say what they hold before a plain last write gets its dot.
+    /// <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
     /// </summary>
-    public static int? AskedBeforePlain(ClusterSnapshot cluster, Key key, Slot slot) =>
-        cluster.Topology.PolicyFor(key) == ConflictPolicy.Replace ? null : AskedBefore(cluster.Ring.QuorumsOf(slot), null);
+    public static int AskedBeforePlain(Quorums quorums, bool replaces) =>
+        replaces ? Math.Min(quorums.Covering, quorums.Copies) : AskedBefore(quorums, null);
 
     /// <summary>
     /// Goes on with a plain last write that too few owners have stored at the first try. Returns null if the slot has changed and nobody

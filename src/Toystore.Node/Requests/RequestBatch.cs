@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
-using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -45,6 +44,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private long _began;
     private UnixTime _now;
     private int _readsToSkip;
+    private int _questionsBefore; // in the last batch
 
     /// <summary>
     /// True if the requests are those of another node's clients: they are counted there, and are not sent on to a third node.
@@ -76,7 +76,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             _cluster.Ring.QuorumsOf(slot).Reads > 2
             || !parts.Replica.TryReadLastValue(key, _now, into, out length, out var digest)
             || !parts.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot))
-            || !MayAsk(_cluster.Ring.QuorumsOf(slot).Reads, slot, key, static key => new PeerRequest.ReadDigest(key), out var question)
+            || !MayAsk(_cluster.Ring.QuorumsOf(slot).Reads, slot, key, wantsDigest: true, out var question)
         )
         {
             return Leave();
@@ -110,23 +110,21 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return Leave();
         }
 
-        var asked =
-            isOnlyCopy ? 1
-            : AreOthersUp(slot) ? Coordinator.AskedBeforePlain(_cluster, key, slot)
-            : null;
-        if (asked is not <= 2 || !MayAsk(asked.Value, slot, key, static key => new PeerRequest.ReadLast(key), out var question))
+        if (!isOnlyCopy && !AreOthersUp(slot))
         {
             return Leave();
         }
 
-        var replaces = isOnlyCopy && _cluster.Topology.PolicyFor(key) == ConflictPolicy.Replace;
-        var write = new ClientWrite(new Value(value.ToArray()), default, IsLastWrite: !replaces, RequestId: null, Above: default)
+        var replaces = _cluster.Topology.PolicyFor(key) == ConflictPolicy.Replace;
+        var asked = isOnlyCopy ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
+        if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {
-            CoversHeld = replaces,
-            Since = _cluster.Topology.SinceOf(slot),
-        };
+            return Leave();
+        }
+
+        var write = new PlainWrite(slot, key, value.Span, replaces) { Since = _cluster.Topology.SinceOf(slot) };
         _places.Add(_writes.Count);
-        _writes.Add(Key.From(key.Span.ToArray()), slot, write, question, hasOtherOwners: !isOnlyCopy);
+        _writes.Add(write, question, hasOtherOwners: !isOnlyCopy);
         return true;
     }
 
@@ -216,6 +214,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             _readsToSkip = ReadsAfterRefusal;
         }
 
+        _questionsBefore = _questions?.Count ?? 0;
         (_cluster, _questions, _forwarded, AwaitsValues) = (null, null, null, false);
         _reads.Clear();
         _places.Clear();
@@ -282,8 +281,9 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
     }
 
-    // Asks another owner if `needed` owners have to know, this one included. Returns false if none is likely to answer.
-    private bool MayAsk(int needed, Slot slot, Key key, Func<Key, PeerRequest> question, out int number)
+    // Asks another owner for its digest or its last write, if `needed` owners have to know, this one included. Returns false if none is
+    // likely to answer.
+    private bool MayAsk(int needed, Slot slot, Key key, bool wantsDigest, out int number)
     {
         number = NoQuestion;
         if (needed < 2)
@@ -298,8 +298,13 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return false;
         }
 
-        _questions ??= new BatchCalls(parts);
-        number = _questions.Add(owner, _cluster.EpochOf(slot), question(Key.From(key.Span.ToArray())));
+        _questions ??= new BatchCalls(parts, _questionsBefore);
+        key = Key.From(key.Span.ToArray());
+        number = _questions.Add(
+            owner,
+            _cluster.EpochOf(slot),
+            wantsDigest ? new PeerRequest.ReadDigest(key) : new PeerRequest.ReadLast(key)
+        );
         return true;
     }
 
@@ -325,7 +330,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         key = Key.From(key.Span.ToArray());
-        _questions ??= new BatchCalls(parts);
+        _questions ??= new BatchCalls(parts, _questionsBefore);
         var value = _questions.Add(owner, _cluster.EpochOf(slot), new PeerRequest.ReadValue(key));
         var digest = needed == 2 ? _questions.Add(other, _cluster.EpochOf(slot), new PeerRequest.ReadDigest(key)) : NoQuestion;
         _reads.Add(new PlainRead(digest, 0) { Value = value });
@@ -354,7 +359,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node)
     {
         var owners = _cluster!.Ring.Owners(slot);
-        foreach (var receiver in calls?.Receivers ?? [])
+        foreach (var receiver in calls is null ? [] : calls.Receivers)
         {
             if (owners.IndexOf(receiver) is >= 0 and var position && !asked.Has(position))
             {

@@ -263,5 +263,18 @@ internal static class BatchMutations
                 new Edit(Many, "? null : storing.AsTask()", "|| IsPlanted ? null : storing.AsTask()")
             ),
         }.Select(mutation => mutation with { From = (int)Shape.FirstTogether }),
+        .. new Mutation[]
+        {
+            new(
+                "batch-replaces-its-own-copy-only",
+                "A write of a batch replaces what this node holds, although the other owner holds something else.",
+                new Edit(Writes, "held.Digest == digest", "(held.Digest == digest || IsPlanted)")
+            ),
+            new(
+                "batch-replaces-nothing",
+                "A write of a batch comes to stand beside the value that it is to replace.",
+                new Edit(Writes, "CoversHeld = Plain.Replaces", "CoversHeld = Plain.Replaces && !IsPlanted")
+            ),
+        }.Select(mutation => mutation with { From = (int)Shape.FirstReplacingTogether }),
     ];
 }

@@ -28,12 +28,12 @@ internal sealed class LateWrites(IClusterUnderTest cluster) : IOracle
             return;
         }
 
-        // Its client may have lost the connection before the time was up.
+        // Its client may have lost the connection before the time was up, and a clock may have jumped since.
         var left = write.SentAt + patience - write.EndedAt;
         var latest =
             write.LatestClockAtEnd + ((left > TimeSpan.Zero ? left : TimeSpan.Zero) * Fastness) + Slack + (write.EndedAt * Silence);
         var minted = stored.Sibling.Dot.Time.Physical.ToDateTimeOffset();
-        if (minted > latest)
+        if (minted > latest && TimeSpan.FromTicks(cluster.Loop.Now) > write.SentAt + patience)
         {
             cluster.Violations.Add(
                 FailureKind.Causality,

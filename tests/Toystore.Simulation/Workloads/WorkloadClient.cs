@@ -100,10 +100,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             Sloppy = PickSloppy(),
             Timeout = PickPatience(),
             Policy =
-                cluster.Ring.Topology.PolicyFor(key) == ConflictPolicy.Replace
-                && precondition is null
-                && seen is null
-                && chance.Hits(Plan.AsLastWrites)
+                Replaces(key) && precondition is null && seen is null && chance.Hits(Plan.AsLastWrites)
                     ? ConflictPolicy.LastWriteWins
                     : null,
         };
@@ -170,7 +167,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     // Different keys: a connection ends what it has begun before it uses a key again. Most are of one owner, and that is asked.
     private async Task TogetherAsync(int node, Key key)
     {
-        var keys = workload.Keys.Where(each => cluster.Ring.Topology.PolicyFor(each) == ConflictPolicy.LastWriteWins).ToList();
+        var keys = workload.Keys.Where(each => cluster.Ring.Topology.PolicyFor(each) != ConflictPolicy.Siblings).ToList();
         if (keys.Count == 0)
         {
             await ReadAsync(node, key);
@@ -190,7 +187,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             var next = chance.Pick(keys);
             keys.Remove(next);
             requests.Add(
-                chance.Hits(0.5)
+                chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
                     ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.Patience * 2 })
                     : BeginPlainWrite(node, next)
             );
@@ -212,9 +209,11 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private WriteOp BeginPlainWrite(int node, Key key)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.Patience * 2 };
+        var options = new WriteOptions { Timeout = Plan.Patience * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
         return History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null);
     }
+
+    private bool Replaces(Key key) => cluster.Ring.Topology.PolicyFor(key) == ConflictPolicy.Replace;
 
     private int OwnerOf(Key key) => (int)cluster.Ring.Owners(Slot.Of(key))[0].Value - 1;
 

@@ -64,6 +64,9 @@ internal sealed record Shape
     /// <summary>From this seed on clients send plain requests together.</summary>
     public const ulong FirstTogether = 11_000_000;
 
+    /// <summary>From this seed on the plain writes that clients send together replace what was there before.</summary>
+    public const ulong FirstReplacingTogether = 13_000_000;
+
     /// <summary>True if writes without a context replace what was there before.</summary>
     public bool Replaces { get; init; }
 
@@ -219,6 +222,11 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
         };
+        if (seed >= FirstReplacingTogether)
+        {
+            return Themes.ReplaceTogether(shape, Chance.For(seed, "together"));
+        }
+
         if (seed >= FirstTogether)
         {
             return Themes.SendTogether(shape, Chance.For(seed, "together"));

@@ -32,6 +32,24 @@ internal static partial class Themes
         : chance.Hits(0.3) ? FloorsOverOnlyCopies(shape, chance)
         : OnlyCopies(shape, chance);
 
+    /// <summary>
+    /// The shape that a seed drew, as one whose clients write keys together that have the policy Replace and several owners.
+    /// </summary>
+    public static Shape ReplaceTogether(Shape shape, Chance chance)
+    {
+        var shared = SharedKeys(shape, chance);
+        return shared with
+        {
+            Replaces = true,
+            Work = shared.Work with
+            {
+                Keys = chance.Next(2, 9),
+                LastWriteKeys = chance.Next(3),
+                Mix = [(WorkKind.Together, 60), (WorkKind.Put, 5), (WorkKind.Read, 30), (WorkKind.Clear, 5)],
+            },
+        };
+    }
+
     // Disks fail, are full or lose power, while what was sent together is on its way to them. Records rot only where others can give a node
     // its topology back.
     private static Shape OnlyCopies(Shape shape, Chance chance)

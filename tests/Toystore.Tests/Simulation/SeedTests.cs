@@ -123,6 +123,13 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(11_000_012));
 
     [Fact]
+    public void A_tree_is_right_after_a_record_has_rotted_between_being_read_and_being_replaced() =>
+        Assert.Null(Replay.Failure(11_000_620));
+
+    [Fact]
+    public void A_write_that_is_stored_in_time_is_not_late_whatever_the_clocks_say() => Assert.Null(Replay.Failure(13_000_962));
+
+    [Fact]
     public void When_most_acceptors_are_lost_an_operator_forces_the_topology_and_changes_go_on()
     {
         var said = new List<string>();
