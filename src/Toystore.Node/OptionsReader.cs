@@ -56,6 +56,7 @@ internal static class OptionsReader
         CheckRange(found, nameof(options.ClockSkewMax) + " in milliseconds", (long)options.ClockSkewMax.TotalMilliseconds, 1, 3_600_000);
         CheckRange(found, nameof(options.FreeBytesReserve), options.FreeBytesReserve, 0, long.MaxValue);
         CheckRange(found, nameof(options.BlockCacheBytes), options.BlockCacheBytes, 8 << 20, 1L << 40);
+        CheckRange(found, nameof(options.RecordCacheBytes), options.RecordCacheBytes, 0, 1L << 40);
         CheckRange(found, nameof(options.HintBytesMax), options.HintBytesMax, 1 << 20, 1L << 40);
         CheckRange(found, nameof(options.HintAgeMax) + " in seconds", (long)options.HintAgeMax.TotalSeconds, 60, 30 * 24 * 3600);
         var removeAfter = (long)(options.RemoveAfter ?? TimeSpan.Zero).TotalSeconds;

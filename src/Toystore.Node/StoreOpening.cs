@@ -26,7 +26,8 @@ internal static class StoreOpening
         {
             Directory = directory,
             BlockCacheBytes = options.BlockCacheBytes,
-            RecordCacheBytes = MemoryShares.OfProcess.Records,
+            RecordCacheBytes = options.RecordCacheBytes,
+            WriteBufferBytes = 64 << 20, // the fewer files, the less merging
             FreeBytesReserve = options.FreeBytesReserve,
             QueueBytesMax = MemoryShares.OfProcess.DiskQueue,
         };

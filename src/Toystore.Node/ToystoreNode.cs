@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
@@ -148,6 +149,9 @@ public sealed class ToystoreNode
             ? engine.BatchAfter(last)
             : null;
 
+    /// <summary>True if this node has a copy of a key, or does not know the owners yet.</summary>
+    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.PositionOfSelf(Slot.Of(key)) >= 0;
+
     // Before there is a topology, no owner can be asked.
     private IToystore Store =>
         _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
@@ -185,7 +189,7 @@ public sealed class ToystoreNode
             ServedBytesMax = MemoryShares.OfProcess.PeerRequests,
         };
         var (transport, gossip) = (
-            new TcpTransport(_loggers),
+            new TcpTransport(_loggers) { Loops = _options.Loops },
             new UdpGossip(setup.ListenPeer ?? setup.Ring.Member(setup.Self)!.PeerEndpoint, _time, _loggers.CreateLogger<UdpGossip>())
         );
         var network = new PeerNetwork(

@@ -1,6 +1,7 @@
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
 using Toystore.Storage;
 
 namespace Toystore.Node;
@@ -75,6 +76,11 @@ public sealed class ToystoreOptions
 
     /// <summary>Wraps the transport of the membership packets that this node sends; null as <see cref="AroundPeers"/>.</summary>
     internal Func<IGossipTransport, IGossipTransport>? AroundGossip { get; set; }
+
+    /// <summary>
+    /// The loops that serve the node's sockets; null for .NET's own threads, as everywhere but in the executable on Linux.
+    /// </summary>
+    internal SocketLoops? Loops { get; set; }
 
     /// <summary>The moment at which a write counts as stored, unless the write says otherwise. Default: when it is on the disk.</summary>
     public WriteDurability Durability { get; set; } = WriteDurability.Fsync;
@@ -168,6 +174,12 @@ public sealed class ToystoreOptions
     /// use, 64 MiB to 4 GiB. It is not filled before it is needed.
     /// </summary>
     public long BlockCacheBytes { get; set; } = MemoryShares.OfProcess.Blocks;
+
+    /// <summary>
+    /// The memory for small records that were written or read lately, in bytes: some 150 for each, beside its key and value. 0 for none.
+    /// Default: up to a fifth of the memory that .NET may use, 8 GiB at most. It is not filled before it is needed.
+    /// </summary>
+    public long RecordCacheBytes { get; set; } = MemoryShares.OfProcess.Records;
 }
 
 /// <summary>The distance between the members of a cluster.</summary>

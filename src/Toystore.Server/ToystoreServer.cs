@@ -73,7 +73,8 @@ public static class ToystoreServer
             services.GetRequiredService<IOptions<SocketTransportOptions>>(),
             DescriptorRoom.SpareOfHttp,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILoggerFactory>()
+            services.GetRequiredService<ILoggerFactory>(),
+            options.Loops
         ));
         var app = builder.Build();
         app.Use(next => new AccessPassage(doors.Access, next).InvokeAsync);

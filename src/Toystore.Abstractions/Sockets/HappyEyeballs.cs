@@ -14,7 +14,7 @@ internal static class HappyEyeballs
 
     /// <summary>
     /// Returns a connected socket that sends without delay. <paramref name="lookUp"/> finds the addresses of a name; null for the system's
-    /// resolver.
+    /// resolver. <paramref name="connect"/> connects a socket to one of them; null for .NET's way.
     /// </summary>
     /// <exception cref="SocketException">
     /// The name has no address, or none of its addresses accepts a connection: <see cref="SocketError.ConnectionRefused"/> only if all
@@ -25,20 +25,21 @@ internal static class HappyEyeballs
         EndPoint endpoint,
         Func<string, CancellationToken, Task<IPAddress[]>>? lookUp,
         TimeProvider time,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Func<Socket, EndPoint, CancellationToken, ValueTask>? connect = null
     )
     {
         if (endpoint is not DnsEndPoint name)
         {
-            return await TryAsync((IPEndPoint)endpoint, cancellationToken);
+            return await TryAsync((IPEndPoint)endpoint, connect, cancellationToken);
         }
 
         var addresses = IPAddress.TryParse(name.Host, out var address)
             ? [address]
             : await (lookUp ?? Dns.GetHostAddressesAsync)(name.Host, cancellationToken);
         return addresses.Length == 1
-            ? await TryAsync(new IPEndPoint(addresses[0], name.Port), cancellationToken) // the general way costs a new process time to compile
-            : await ConnectAsync(InTurn(addresses), name.Port, time, cancellationToken);
+            ? await TryAsync(new IPEndPoint(addresses[0], name.Port), connect, cancellationToken) // the general way costs a new process time to compile
+            : await ConnectAsync(InTurn(addresses), name.Port, time, cancellationToken, connect);
     }
 
     /// <summary>Connects to the first of these addresses that answers. They are tried in order, so the best comes first.</summary>
@@ -46,7 +47,8 @@ internal static class HappyEyeballs
         IReadOnlyList<IPAddress> addresses,
         int port,
         TimeProvider time,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Func<Socket, EndPoint, CancellationToken, ValueTask>? connect = null
     )
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -59,7 +61,7 @@ internal static class HappyEyeballs
                 List<Task> awaited = attempts.ConvertAll(static attempt => (Task)attempt);
                 if (next < addresses.Count)
                 {
-                    var attempt = TryAsync(new IPEndPoint(addresses[next++], port), over.Token);
+                    var attempt = TryAsync(new IPEndPoint(addresses[next++], port), connect, over.Token);
                     attempts.Add(attempt);
                     awaited.AddRange(next < addresses.Count ? [attempt, Task.Delay(HeadStart, time, over.Token)] : [attempt]);
                 }
@@ -107,13 +109,17 @@ internal static class HappyEyeballs
         return inTurn;
     }
 
-    private static async Task<Socket> TryAsync(IPEndPoint address, CancellationToken cancellationToken)
+    private static async Task<Socket> TryAsync(
+        IPEndPoint address,
+        Func<Socket, EndPoint, CancellationToken, ValueTask>? connect,
+        CancellationToken cancellationToken
+    )
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
             socket.NoDelay = true;
-            await socket.ConnectAsync(address, cancellationToken);
+            await (connect?.Invoke(socket, address, cancellationToken) ?? socket.ConnectAsync(address, cancellationToken));
             return socket;
         }
         catch

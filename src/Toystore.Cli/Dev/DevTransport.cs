@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using Toystore.Node.Peers;
+using Toystore.Node.Sockets;
 
 namespace Toystore.Cli.Dev;
 
@@ -43,6 +44,8 @@ internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : I
         public override string Remote => _inner.Remote;
 
         public override CancellationToken Closed => _inner.Closed;
+
+        public override SocketLoop? Loop => _inner.Loop;
 
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellationToken)
         {

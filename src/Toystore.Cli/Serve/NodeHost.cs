@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Cli.Dev;
 using Toystore.Core.Placement;
 using Toystore.Node;
+using Toystore.Node.Sockets;
 using Toystore.Server;
 using Toystore.Storage;
 
@@ -11,11 +12,6 @@ namespace Toystore.Cli.Serve;
 /// <summary>Runs a node with its servers for clients in this process, as <c>toystore serve</c> was told to.</summary>
 internal static class NodeHost
 {
-    // The runtime reads this variable when the first socket is made. With 1, the code that waits for a socket continues on the thread that
-    // noticed the arrival, one of as many as there are processors. Nothing in a node blocks there, and a request changes threads less often
-    // (docs/decisions/0004-where-continuations-run.md).
-    private const string SocketCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-
     /// <summary>
     /// Runs the node until it is cancelled, and returns the exit code. If the node cannot start, <paramref name="error"/> gets a sentence
     /// that says why.
@@ -32,17 +28,17 @@ internal static class NodeHost
 
         new OwnId(settings.DataDirectory).RequireOwn(settings.Id);
         var redis = (settings.ListenRedis ?? settings.Self.Redis) is { } door ? new Endpoint(door.Host, door.Port) : default(Endpoint?);
-        if (Environment.GetEnvironmentVariable(SocketCompletions) is null)
-        {
-            Environment.SetEnvironmentVariable(SocketCompletions, "1");
-        }
-
         try
         {
+            using var loops = OperatingSystem.IsLinux() ? new SocketLoops(ProcessorsOf(settings), TimeProvider.System) : null;
             using var page = new MetricsPage(settings);
             using var export = OtlpExport.Begin(settings);
             await using var app = ToystoreServer.Build(
-                options => Fill(options, settings),
+                options =>
+                {
+                    Fill(options, settings);
+                    options.Loops = loops;
+                },
                 new ToystoreServerOptions
                 {
                     Http = new Endpoint(http.Host, http.Port),
@@ -129,4 +125,11 @@ internal static class NodeHost
             options.Policies.Add(new PolicyOptions { Prefix = policy.Prefix, Policy = ConflictPolicies.NameOf(policy.Policy) });
         }
     }
+
+    // Members on one machine share its processors.
+    private static int ProcessorsOf(ServeSettings settings) =>
+        Math.Max(
+            1,
+            Environment.ProcessorCount / Math.Max(1, settings.Members.Count(member => member.Peer.Host == settings.Self.Peer.Host))
+        );
 }

@@ -44,6 +44,16 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             1 << 20,
             (options, size) => options.BlockCacheBytes = (long)size << Mebi
         ),
+        Number(
+            "record-cache",
+            "MIB",
+            FormattableString.Invariant(
+                $"The memory for small records that were used lately, up to an eighth of the machine's. [default: {new ToystoreOptions().RecordCacheBytes >> Mebi}]"
+            ),
+            0,
+            1 << 20,
+            (options, size) => options.RecordCacheBytes = (long)size << Mebi
+        ),
         Number("hint-limit", "MIB", "How much is kept for one owner that is away. [default: 1024]", 1, 1 << 20, (options, size) =>
             options.HintBytesMax = (long)size << Mebi
         ),

@@ -179,7 +179,9 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     }
 
     /// <summary>Sends frames until the sender is closed. Throws if the connection fails.</summary>
-    public async Task RunAsync(PeerWire to)
+    public Task RunAsync(PeerWire to) => to.Loop is { } loop ? Detached.Start(() => SendAllAsync(to), loop) : SendAllAsync(to);
+
+    private async Task SendAllAsync(PeerWire to)
     {
         try
         {

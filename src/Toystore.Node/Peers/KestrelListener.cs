@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Toystore.Node.Sockets;
 
 namespace Toystore.Node.Peers;
 
@@ -34,7 +35,8 @@ internal sealed class KestrelListener : IPeerListener
         PeerServer server,
         EndPoint endpoint,
         ILoggerFactory loggers,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        SocketLoops? loops = null
     )
     {
         var options = new KestrelServerOptions();
@@ -53,7 +55,7 @@ internal sealed class KestrelListener : IPeerListener
         }
 
         var inline = Options.Create(new SocketTransportOptions { NoDelay = true, UnsafePreferInlineScheduling = true });
-        var sockets = new SparingSockets(inline, DescriptorRoom.SpareOfPeers, server.Time, loggers);
+        var sockets = new SparingSockets(inline, DescriptorRoom.SpareOfPeers, server.Time, loggers, loops);
         var kestrel = new KestrelServer(Options.Create(options), sockets, loggers);
         try
         {

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Sockets;
 
 namespace Toystore.Node.Peers;
 
@@ -20,6 +21,9 @@ internal abstract class PeerWire : IDisposable
 
     /// <summary>A token that is cancelled when the connection is over, if the transport notices that without being read.</summary>
     public abstract CancellationToken Closed { get; }
+
+    /// <summary>The loop that serves the socket, where frames are best sent from; null if there is none.</summary>
+    public virtual SocketLoop? Loop => null;
 
     /// <summary>
     /// Writes all bytes; those of one call may leave in one piece. The caller may reuse the memory when this has completed. Throws if the
@@ -71,7 +75,7 @@ internal sealed class SocketWire : PeerWire
 }
 
 /// <summary>A connection that Kestrel has accepted, and closes when it has been served.</summary>
-internal sealed class KestrelWire(ConnectionContext connection) : PeerWire
+internal class KestrelWire(ConnectionContext connection) : PeerWire
 {
     private readonly Stream _output = connection.Transport.Output.AsStream();
 
@@ -85,6 +89,9 @@ internal sealed class KestrelWire(ConnectionContext connection) : PeerWire
     public override CancellationToken Closed => connection.ConnectionClosed;
 
     /// <inheritdoc/>
+    public override SocketLoop? Loop => connection.Features.Get<SocketLoop>();
+
+    /// <inheritdoc/>
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellationToken) =>
         _output.WriteAsync(frames, cancellationToken);
 
@@ -93,4 +100,17 @@ internal sealed class KestrelWire(ConnectionContext connection) : PeerWire
 
     /// <summary>Does nothing: Kestrel disposes of the connection when it has been served.</summary>
     public override void Dispose() { }
+}
+
+/// <summary>A connection that this node has made, and that a loop serves.</summary>
+internal sealed class LoopWire(LoopConnection connection) : KestrelWire(connection)
+{
+    private readonly LoopConnection _connection = connection;
+
+    /// <inheritdoc/>
+    public override void Dispose()
+    {
+        _connection.Close();
+        base.Dispose();
+    }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Toystore.Node.Sockets;
 
 namespace Toystore.Node.Peers;
 
@@ -15,10 +16,17 @@ namespace Toystore.Node.Peers;
 /// <param name="spare">The number of descriptors to keep free.</param>
 /// <param name="time">The clock of the log's pauses.</param>
 /// <param name="loggers">Create the log of refused connections.</param>
-internal sealed class SparingSockets(IOptions<SocketTransportOptions> options, int spare, TimeProvider time, ILoggerFactory loggers)
-    : IConnectionListenerFactory
+/// <param name="loops">The loops that serve the sockets; null for .NET's own threads.</param>
+internal sealed class SparingSockets(
+    IOptions<SocketTransportOptions> options,
+    int spare,
+    TimeProvider time,
+    ILoggerFactory loggers,
+    SocketLoops? loops = null
+) : IConnectionListenerFactory
 {
-    private readonly SocketTransportFactory _sockets = new(options, loggers);
+    private readonly IConnectionListenerFactory _sockets = loops
+        ?? (IConnectionListenerFactory)new SocketTransportFactory(options, loggers);
     private readonly DescriptorRoom _room = new(spare, time, loggers.CreateLogger<DescriptorRoom>());
 
     /// <inheritdoc/>

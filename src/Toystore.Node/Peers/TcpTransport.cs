@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Sockets;
 using Toystore.Sockets;
 
 namespace Toystore.Node.Peers;
@@ -11,6 +12,9 @@ namespace Toystore.Node.Peers;
 internal sealed class TcpTransport(ILoggerFactory loggers, Func<string, CancellationToken, Task<IPAddress[]>>? lookUp = null)
     : IPeerTransport
 {
+    /// <summary>The loops that serve the sockets; null for .NET's own threads.</summary>
+    public SocketLoops? Loops { get; init; }
+
     /// <inheritdoc/>
     public SynchronizationContext? Home => null;
 
@@ -19,7 +23,14 @@ internal sealed class TcpTransport(ILoggerFactory loggers, Func<string, Cancella
     {
         try
         {
-            return new SocketWire(await HappyEyeballs.ConnectAsync(endpoint, lookUp, TimeProvider.System, cancellationToken), endpoint);
+            var socket = await HappyEyeballs.ConnectAsync(
+                endpoint,
+                lookUp,
+                TimeProvider.System,
+                cancellationToken,
+                Loops is null ? null : Loops.ConnectAsync
+            );
+            return Loops is null ? new SocketWire(socket, endpoint) : new LoopWire(Loops.Serve(socket));
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain)
         {
@@ -33,5 +44,5 @@ internal sealed class TcpTransport(ILoggerFactory loggers, Func<string, Cancella
 
     /// <inheritdoc/>
     public async ValueTask<IPeerListener> ListenAsync(PeerServer server, EndPoint endpoint, CancellationToken cancellationToken) =>
-        await KestrelListener.StartAsync(server, endpoint, loggers, cancellationToken);
+        await KestrelListener.StartAsync(server, endpoint, loggers, cancellationToken, Loops);
 }

@@ -10,9 +10,8 @@ namespace Toystore.Node.Runtime;
 /// frames that wait to be sent, of one connection            1/16    64 MiB     38 MiB
 /// requests of a peer that are worked on, of one connection   1/8   128 MiB     77 MiB
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
-/// small records that were written or read lately             1/16  256 MiB     38 MiB
 /// </code>
-/// The store's blocks and unwritten records are outside .NET's memory, in the rest (<see cref="Blocks"/>). A single value may always be
+/// The store's <see cref="Blocks"/> and <see cref="Records"/> are outside .NET's memory, in the rest. A single value may always be
 /// larger than its share: it is let in alone.
 /// </remarks>
 /// <param name="Available">The memory that is shared out, in bytes.</param>
@@ -42,8 +41,9 @@ internal readonly record struct MemoryShares(long Available)
     /// <summary>The memory for records that wait to be written to the disk.</summary>
     public long DiskQueue => Math.Max(DiskQueueBytesLeast, Share(6, 128 << 20));
 
-    /// <summary>The memory for small records that were written or read lately.</summary>
-    public long Records => Share(16, 256 << 20);
+    /// <summary>The memory for small records that were written or read lately, in whole MiB. It is beside what .NET may use.</summary>
+    /// <remarks>A fifth, but less of the first GiB, which large values need.</remarks>
+    public long Records => Math.Min(8L << 30, Math.Max(Available / 16, (Available - (1L << 30)) / 5)) >> 20 << 20;
 
     /// <summary>The memory for the store's blocks and unwritten records, in whole MiB. It is beside what .NET may use.</summary>
     public long Blocks => Math.Max(BlocksBytesLeast, Share(10, 4L << 30)) >> 20 << 20;

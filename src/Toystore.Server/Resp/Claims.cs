@@ -1,4 +1,4 @@
-using System.Collections;
+using System.Runtime.InteropServices;
 
 namespace Toystore.Server.Resp;
 
@@ -7,30 +7,27 @@ namespace Toystore.Server.Resp;
 /// </summary>
 internal sealed class Claims
 {
-    private const int Places = 2048;
+    private const int KeysMax = 2048; // from here on all keys count as claimed
 
-    private readonly BitArray _read = new(Places);
-    private readonly BitArray _written = new(Places);
-    private bool _isEmpty = true;
+    private readonly Dictionary<int, bool> _isWritten = []; // by the hashes of the keys
     private bool _hasWrites;
 
     /// <summary>True if a request has to wait until earlier ones have ended.</summary>
     public bool Clashes(Command command, RespRequest request)
     {
-        if (_isEmpty)
+        if (!_hasWrites && (!command.Writes || _isWritten.Count == 0))
         {
             return false;
         }
 
-        if (command.FollowsWrites && _hasWrites)
+        if ((command.FollowsWrites && _hasWrites) || _isWritten.Count >= KeysMax)
         {
             return true;
         }
 
         foreach (var key in command.KeysOf(request.Count))
         {
-            var place = PlaceOf(request[key].Span);
-            if (_written[place] || (command.Writes && _read[place]))
+            if (_isWritten.TryGetValue(HashOf(request[key].Span), out var isWritten) && (isWritten || command.Writes))
             {
                 return true;
             }
@@ -42,29 +39,27 @@ internal sealed class Claims
     /// <summary>Adds the keys of a request. One that clashes with earlier ones waits until they have ended.</summary>
     public void Add(Command command, RespRequest request)
     {
-        _isEmpty = false;
         _hasWrites |= command.Writes;
         foreach (var key in command.KeysOf(request.Count))
         {
-            (command.Writes ? _written : _read)[PlaceOf(request[key].Span)] = true;
+            if (_isWritten.Count < KeysMax)
+            {
+                CollectionsMarshal.GetValueRefOrAddDefault(_isWritten, HashOf(request[key].Span), out _) |= command.Writes;
+            }
         }
     }
 
     /// <summary>Removes all keys, when no request is in progress any more.</summary>
     public void Clear()
     {
-        if (!_isEmpty)
-        {
-            _read.SetAll(false);
-            _written.SetAll(false);
-            (_isEmpty, _hasWrites) = (true, false);
-        }
+        _isWritten.Clear();
+        _hasWrites = false;
     }
 
-    private static int PlaceOf(ReadOnlySpan<byte> key)
+    private static int HashOf(ReadOnlySpan<byte> key)
     {
         var hash = new HashCode();
         hash.AddBytes(key);
-        return (int)((uint)hash.ToHashCode() % Places);
+        return hash.ToHashCode();
     }
 }

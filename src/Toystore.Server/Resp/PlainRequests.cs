@@ -1,15 +1,13 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Toystore.Core;
-using Toystore.Node;
 using Toystore.Node.Requests;
-using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
 /// The plain <c>GET</c>s and <c>SET</c>s that a client has sent together, which the node carries out as one step
-/// (<see cref="RequestBatch"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
+/// (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
 /// </summary>
 internal sealed class PlainRequests(CommandTable commands)
 {
@@ -20,7 +18,7 @@ internal sealed class PlainRequests(CommandTable commands)
     private readonly Command _set = commands.Find("set"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
-    private RequestBatch? _batch;
+    private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
     private int _writes;
     private int _awaitedBytes; // at most, of values that other nodes are asked for
 
@@ -36,6 +34,9 @@ internal sealed class PlainRequests(CommandTable commands)
     /// <summary>The replies, in the order of the requests, once these have been carried out.</summary>
     public ReadOnlyMemory<byte> Replies => _replies.WrittenMemory;
 
+    /// <summary>The requests that were removed, for the reader to use again.</summary>
+    public Stack<RespRequest> Spares { get; } = new();
+
     /// <summary>Returns the command of a request that could be added here; null for all others.</summary>
     public Command? CommandOf(RespRequest request) =>
         request.Problem is not null ? null
@@ -46,34 +47,57 @@ internal sealed class PlainRequests(CommandTable commands)
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
     /// </summary>
-    public bool TryAdd(ToystoreNode node, Command command, RespRequest request, RespSession session, SlowLog slow)
+    public bool TryAdd(SharedBatches batches, Command command, RespRequest request, RespSession session, SlowLog slow)
     {
-        if (_entries.Count == 0)
-        {
-            _batch = node.BatchAfter(_batch);
-            Began = slow.Now;
-        }
-
-        var at = _replies.WrittenCount;
-        if (_batch is not { } batch || !(command.Writes ? TryWrite(batch, request) : TryRead(batch, request, session.Version)))
+        Began = _entries.Count == 0 ? slow.Now : Began;
+        if (!Key.TryCreate(request[1], out var key) || batches.Open(key, command.Writes) is not { } batch)
         {
             return false;
         }
 
-        _entries.Add(new Entry(request, at));
+        var at = _replies.WrittenCount;
+        if (!(command.Writes ? TryWrite(batch.Requests, key, request[2]) : TryRead(batch.Requests, key, session.Version)))
+        {
+            if (batch.Count == 0)
+            {
+                batch.Close();
+            }
+
+            return false;
+        }
+
+        if (!_batches.Contains(batch))
+        {
+            batch.Hold();
+            _batches.Add(batch);
+        }
+
+        _entries.Add(new Entry(request, batch.Requests, batch.Count++, at, command.Writes));
         return true;
     }
 
-    /// <summary>Carries out what has begun. Completes when <see cref="Replies"/> are there.</summary>
-    public ValueTask EndAsync(RespSession session)
+    /// <summary>Has the requests carried out. Completes when <see cref="Replies"/> are there.</summary>
+    public async Task EndAsync(RespSession session)
     {
-        if (_entries.Count == 1 && _batch!.NeedsOthers)
+        var all = Task.CompletedTask;
+        foreach (var batch in _batches)
         {
-            return RunAloneAsync(session); // there is nothing to save
+            var ending = batch.EndAsync();
+            all =
+                all.IsCompletedSuccessfully ? ending
+                : ending.IsCompletedSuccessfully ? all
+                : Task.WhenAll(all, ending);
         }
 
-        var ending = _batch!.EndAsync();
-        return ending.IsCompletedSuccessfully && AreDone ? default : EndAsync(ending, session);
+        await all;
+        if (!AreDone)
+        {
+            await ReplaceAsync(session);
+        }
+
+        // Not only when the replies are sent: a client that does not read would keep the values of others in memory.
+        _batches.ForEach(static batch => batch.Release());
+        _batches.Clear();
     }
 
     /// <summary>Records the requests in the statistics of their commands, and in the log of slow ones.</summary>
@@ -85,61 +109,38 @@ internal sealed class PlainRequests(CommandTable commands)
         _set.Calls.Add(took * _writes / _entries.Count, _writes);
         if (SlowLog.IsSlow(took))
         {
-            _entries.ForEach(entry => slow.Observe(session, entry.Request, began));
+            foreach (var entry in _entries)
+            {
+                slow.Observe(session, entry.Request, began);
+            }
         }
     }
 
-    /// <summary>
-    /// Removes all requests, and releases their memory. <paramref name="reader"/>: uses them again; null if it may be reading at the same
-    /// time.
-    /// </summary>
-    public void Clear(RespReader? reader)
+    /// <summary>Removes all requests, and releases their memory. They are kept as <see cref="Spares"/>.</summary>
+    public void Clear()
     {
         foreach (var entry in _entries)
         {
             entry.Request.Dispose();
-            reader?.Reuse(entry.Request);
+            Spares.Push(entry.Request);
         }
 
         _entries.Clear();
-        _batch?.Clear();
         (_writes, _awaitedBytes) = (0, 0);
         _replies.ResetWrittenCount();
     }
 
-    private bool AreDone
-    {
-        get
-        {
-            if (_batch!.AwaitsValues)
-            {
-                return false;
-            }
+    private bool AreDone =>
+        _awaitedBytes == 0
+        && _entries.TrueForAll(static entry =>
+            entry.Writes ? entry.Batch.OutcomeOf(entry.Number) is WriteOutcome.Done : entry.Batch.IsConfirmed(entry.Number)
+        );
 
-            for (var write = 0; write < _writes; write++)
-            {
-                if (_batch!.OutcomeOf(write) is not WriteOutcome.Done)
-                {
-                    return false;
-                }
-            }
-
-            for (var read = _entries.Count - _writes - 1; read >= 0; read--)
-            {
-                if (!_batch!.IsConfirmed(read))
-                {
-                    return false;
-                }
-            }
-
-            return true;
-        }
-    }
-
-    private bool TryRead(RequestBatch batch, RespRequest request, int version)
+    [SkipLocalsInit]
+    private bool TryRead(RequestBatch batch, Key key, int version)
     {
         Span<byte> value = stackalloc byte[RequestBatch.ValueBytesMax];
-        if (!Key.TryCreate(request[1], out var key) || !batch.TryRead(key, value, out var length))
+        if (!batch.TryRead(key, value, out var length))
         {
             return false;
         }
@@ -169,9 +170,9 @@ internal sealed class PlainRequests(CommandTable commands)
         _replies.Write("\r\n"u8);
     }
 
-    private bool TryWrite(RequestBatch batch, RespRequest request)
+    private bool TryWrite(RequestBatch batch, Key key, ReadOnlyMemory<byte> value)
     {
-        if (!request.TryKey(1, out var key) || !batch.TryWrite(key, request[2]))
+        if (!batch.TryWrite(key, value))
         {
             return false;
         }
@@ -181,51 +182,31 @@ internal sealed class PlainRequests(CommandTable commands)
         return true;
     }
 
-    [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask EndAsync(ValueTask ending, RespSession session)
-    {
-        await ending;
-        if (!AreDone)
-        {
-            await ReplaceAsync(session);
-        }
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask RunAloneAsync(RespSession session)
-    {
-        var request = _entries[0].Request;
-        var reply = await CommandOf(request)!.RunAsync(session, request);
-        _replies.ResetWrittenCount();
-        ReplyWriter.Write(_replies, reply, session.Version);
-    }
-
     // Requests that the batch has not done take the way of single ones, all at once.
-    private async ValueTask ReplaceAsync(RespSession session)
+    private async Task ReplaceAsync(RespSession session)
     {
         var expected = _replies.WrittenSpan.ToArray();
         var anew = new Task<Reply>?[_entries.Count];
-        for (int index = 0, reads = 0, writes = 0; index < _entries.Count; index++)
+        for (var index = 0; index < _entries.Count; index++)
         {
-            var request = _entries[index].Request;
+            var (request, batch, number, _, _) = _entries[index];
             var command = CommandOf(request)!;
             anew[index] =
-                command.Writes ? RunAgain(_batch!.OutcomeOf(writes++), command, session, request)
-                : _batch!.IsConfirmed(reads++) ? null
+                command.Writes ? RunAgain(batch.OutcomeOf(number), command, session, request)
+                : batch.IsConfirmed(number) ? null
                 : command.RunAsync(session, request).AsTask();
         }
 
         _replies.ResetWrittenCount();
-        for (int index = 0, reads = 0; index < _entries.Count; index++)
+        for (var index = 0; index < _entries.Count; index++)
         {
-            var read = CommandOf(_entries[index].Request)!.Writes ? -1 : reads++;
             if (anew[index] is { } running)
             {
                 ReplyWriter.Write(_replies, await running, session.Version);
                 continue;
             }
 
-            if (read >= 0 && _batch!.TryValueOf(read, out var value))
+            if (_entries[index] is { Writes: false } read && read.Batch.TryValueOf(read.Number, out var value))
             {
                 WriteValue(value.GetValueOrDefault().Span, value is not null, session.Version);
                 continue;
@@ -245,5 +226,6 @@ internal sealed class PlainRequests(CommandTable commands)
             _ => Task.FromResult(StoreCalls.Problem(outcome)),
         };
 
-    private readonly record struct Entry(RespRequest Request, int At);
+    // Number: that of the request in its batch. At: where its reply begins.
+    private readonly record struct Entry(RespRequest Request, RequestBatch Batch, int Number, int At, bool Writes);
 }

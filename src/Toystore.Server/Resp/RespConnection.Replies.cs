@@ -122,6 +122,7 @@ internal sealed partial class RespConnection
         return isOpen;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> AnswerAsync(PlainRequests plain, Task ended, bool isOpen)
     {
         try
@@ -135,17 +136,25 @@ internal sealed partial class RespConnection
             return false;
         }
 
-        Answer(plain, Math.Max(plain.Began, _readyAt), reader: null, isOpen); // time spent waiting for other replies does not count
-        (_spare, _readyAt) = (plain, slow.Now);
+        Answer(plain, Math.Max(plain.Began, _readyAt), isOpen); // time spent waiting for other replies does not count
+        _readyAt = slow.Now;
+        lock (_spares)
+        {
+            if (_spares.Count < SparesMax)
+            {
+                _spares.Push(plain);
+            }
+        }
+
         return isOpen && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
     }
 
-    private void Answer(PlainRequests plain, long began, RespReader? reader, bool isOpen = true)
+    private void Answer(PlainRequests plain, long began, bool isOpen = true)
     {
         _isLong = false;
         pipe.Output.Write(isOpen ? plain.Replies.Span : default);
         plain.Observe(slow, session, began);
-        plain.Clear(reader);
+        plain.Clear();
     }
 
     // A bug in the server costs one request, and is logged.

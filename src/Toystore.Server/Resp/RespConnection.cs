@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using Toystore.Node;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -20,12 +19,13 @@ internal sealed partial class RespConnection(
     SlowLog slow,
     int bulkBytesMax,
     ValueRooms rooms,
-    ToystoreNode? node,
+    SharedBatches? batches,
     TimeProvider time,
     ILogger logger
 ) : IDisposable
 {
     private const int UnderwayMax = 128;
+    private const int SparesMax = 4;
     private const int FlushBytes = 64 * 1024;
     private const int LongBytes = 256 * 1024;
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
@@ -33,7 +33,7 @@ internal sealed partial class RespConnection(
     private readonly RespReader _reader = new(bulkBytesMax);
     private readonly Claims _claims = new();
     private PlainRequests _plain = new(commands); // begun, and to be ended before anything is awaited
-    private PlainRequests? _spare; // for when these are on their way to the disk
+    private readonly Stack<PlainRequests> _spares = new(); // for when these have to wait; guards itself
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
         new BoundedChannelOptions(UnderwayMax) { SingleReader = true }
     );
@@ -115,8 +115,7 @@ internal sealed partial class RespConnection(
             {
                 if (_reader.Read(ref buffer, isStranger: !session.IsAdmitted) is { } request)
                 {
-                    // A request may have to wait only for plain ones before it, and can then be one of the next.
-                    if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainAsync() || !TryBeginPlain(request)))
+                    if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
                     {
                         await BeginAsync(request);
                     }
@@ -231,7 +230,7 @@ internal sealed partial class RespConnection(
     private bool TryBeginPlain(RespRequest request)
     {
         if (
-            node is null
+            batches is null
             || session is not { IsAdmitted: true, Transaction: Transaction.None, Silence: Silence.None, R: null, W: null }
             || _isCut
             || session.IsListening
@@ -247,7 +246,7 @@ internal sealed partial class RespConnection(
             _claims.Clear();
         }
 
-        if (_claims.Clashes(command, request) || !_plain.TryAdd(node, command, request, session, slow))
+        if (_claims.Clashes(command, request) || !_plain.TryAdd(batches, command, request, session, slow))
         {
             return false;
         }
@@ -255,6 +254,16 @@ internal sealed partial class RespConnection(
         _claims.Add(command, request);
         (session.LastRequest, session.LastCommand) = (_plain.Began, command.Name);
         return true;
+    }
+
+    // Ends the plain requests that have begun. Returns true if the next request may have had to wait only for those before it, and has.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> EndPlainBeforeAsync(RespRequest request)
+    {
+        var hasEnded = await EndPlainAsync();
+        return batches is not null && _plain.CommandOf(request) is { } command && _claims.Clashes(command, request)
+            ? await RestAsync(isAlone: false)
+            : hasEnded;
     }
 
     // Carries out the plain requests that have begun, and answers them. Returns false if there are none.
@@ -269,12 +278,18 @@ internal sealed partial class RespConnection(
         var ending = plain.EndAsync(session);
         if (!ending.IsCompletedSuccessfully || Volatile.Read(ref _queued) > 0 || session.Subscriptions is not null)
         {
-            _plain = Interlocked.Exchange(ref _spare, null) ?? new PlainRequests(commands);
-            await QueueAsync(new PendingReply(default) { Plain = plain, Ended = ending.AsTask() });
+            lock (_spares)
+            {
+                _plain = _spares.TryPop(out var spare) ? spare : new PlainRequests(commands);
+            }
+
+            _reader.Reuse(_plain.Spares);
+            await QueueAsync(new PendingReply(default) { Plain = plain, Ended = ending });
             return true;
         }
 
-        Answer(plain, plain.Began, _reader);
+        Answer(plain, plain.Began);
+        _reader.Reuse(plain.Spares);
         _hasAnswered = true;
         await (pipe.Output.UnflushedBytes < FlushBytes ? default : SendAsync());
         return true;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Node;
 using Toystore.Node.Publishing;
 using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
@@ -23,7 +24,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly ValueRooms _rooms;
     private readonly DoorAccess? _access;
     private readonly ILogger _logger;
-    private readonly ToystoreNode? _node; // carries out plain requests together; null if the store is no node
+    private readonly SharedBatches? _batches; // null if the store is no node
 
     public RespDoor(
         IToystore store,
@@ -34,7 +35,8 @@ internal sealed class RespDoor : ConnectionHandler
         ToystoreNode? node = null
     )
     {
-        (_logger, _time, _connections, _slow, _node) = (logger, time, new Connections(time), new SlowLog(time), node);
+        (_logger, _time, _connections, _slow) = (logger, time, new Connections(time), new SlowLog(time));
+        _batches = node is null ? null : new SharedBatches(node);
         (_valueBytesMax, _access, _rooms) = (
             options.ValueBytesMax,
             options.Access,
@@ -84,7 +86,7 @@ internal sealed class RespDoor : ConnectionHandler
                 _slow,
                 _valueBytesMax,
                 _rooms,
-                _node,
+                _batches,
                 _time,
                 _logger
             );
@@ -98,7 +100,7 @@ internal sealed class RespDoor : ConnectionHandler
             using var stopping = connection
                 .Features.Get<IConnectionLifetimeNotificationFeature>()
                 ?.ConnectionClosedRequested.Register(serving.End);
-            await serving.RunAsync();
+            await (connection.Features.Get<SocketLoop>() is { } loop ? Detached.Start(serving.RunAsync, loop) : serving.RunAsync());
         }
         finally
         {

@@ -58,7 +58,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     {
         while (!input.IsEmpty && Wanted == 0)
         {
-            var isTaken = _bulk != NoBulk ? TakeBulk(ref input) : TakeLine(ref input, isStranger);
+            var isTaken = _bulk != NoBulk ? TakeBulk(ref input) : (!isStranger && TakeSmall(ref input)) || TakeLine(ref input, isStranger);
             if (!isTaken)
             {
                 return null;
@@ -76,18 +76,55 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     }
 
     /// <summary>
-    /// Takes back a request that was disposed of, and that nobody uses any more. Must not be called during <see cref="Read"/>.
+    /// Takes back requests that were disposed of, and that nobody uses any more. Must not be called during <see cref="Read"/>.
     /// </summary>
-    public void Reuse(RespRequest request)
+    public void Reuse(Stack<RespRequest> requests)
     {
-        if (_spares.Count < SparesMax)
+        while (requests.TryPop(out var request))
         {
-            _spares.Push(request);
+            if (_spares.Count < SparesMax)
+            {
+                _spares.Push(request);
+            }
         }
     }
 
     /// <summary>Releases a request that will not be completed.</summary>
     public void Dispose() => _request.Dispose();
+
+    // Consumes as much of a request as is small, well-formed and in one piece, which is usually all. Returns false if that is nothing.
+    private bool TakeSmall(ref ReadOnlySequence<byte> input)
+    {
+        var bytes = input.FirstSpan;
+        var taken = _missing == 0 ? ReadHead(bytes, '*', out _missing) : 0;
+        while (
+            _missing > 0
+            && ReadHead(bytes[taken..], '$', out var length) is > 0 and var head
+            && length <= Math.Min(bulkBytesMax, bytes.Length - taken - head - 2)
+        )
+        {
+            _request.Append(bytes.Slice(taken + head, length));
+            _request.Complete();
+            _missing--;
+            taken += head + length + 2;
+        }
+
+        input = input.Slice(taken);
+        return taken > 0;
+    }
+
+    // Returns the length of a line with a sign and a number from 1 to 9999; 0, and no number, for anything else.
+    private static int ReadHead(ReadOnlySpan<byte> bytes, char sign, out int number)
+    {
+        var (at, read) = (1, 0);
+        for (; at < Math.Min(bytes.Length, 5) && char.IsAsciiDigit((char)bytes[at]); at++)
+        {
+            read = (10 * read) + bytes[at] - '0';
+        }
+
+        number = read > 0 && bytes[0] == sign && bytes[1] != '0' && bytes[at..].StartsWith("\r\n"u8) ? read : 0;
+        return number == 0 ? 0 : at + 2;
+    }
 
     // Returns false if no line is complete yet.
     private bool TakeLine(ref ReadOnlySequence<byte> input, bool isStranger)

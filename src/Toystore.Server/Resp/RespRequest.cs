@@ -13,8 +13,8 @@ internal sealed class RespRequest : IDisposable
 
     private const int BytesMin = 256;
 
-    private readonly List<ValuePlace> _places = [];
-    private byte[] _bytes = [];
+    private List<ValuePlace>? _places;
+    private byte[] _bytes = []; // kept for the next request if it is of the least size
     private bool _isRented;
     private int _expected; // bytes, including the large argument that has begun
     private int _length;
@@ -54,12 +54,12 @@ internal sealed class RespRequest : IDisposable
     public void Refuse(string problem) => Problem ??= problem;
 
     /// <summary>True if the request holds room for large arguments.</summary>
-    public bool HasRoom => _places.Count > 0;
+    public bool HasRoom => _places is not null;
 
     /// <summary>Holds the room for the argument that comes next, until the request is disposed of.</summary>
     public void Keep(ValuePlace place, int bytes)
     {
-        _places.Add(place);
+        (_places ??= []).Add(place);
         _expected = Math.Min(BytesMax, _length + bytes);
     }
 
@@ -102,19 +102,29 @@ internal sealed class RespRequest : IDisposable
     public void Dispose()
     {
         (Count, _length, _dropped, _expected, Problem, HasReplyRoom) = (0, 0, 0, 0, null, false);
-        Return();
-        _bytes = [];
-        _places.ForEach(static place => place.Dispose());
-        _places.Clear();
+        if (_bytes.Length > BytesMin)
+        {
+            Return();
+            _bytes = [];
+        }
+
+        _places?.ForEach(static place => place.Dispose());
+        _places = null;
     }
 
     // A large argument gets an array of its exact length. A rented array could be twice as long, and would be kept in the pool.
     private void Grow(int needed)
     {
+        if (Math.Max(needed, _expected) <= BytesMin)
+        {
+            _bytes = new byte[BytesMin];
+            return;
+        }
+
         var isLarge = _expected >= needed;
         var larger = isLarge
             ? GC.AllocateUninitializedArray<byte>(_expected)
-            : ArrayPool<byte>.Shared.Rent((int)Math.Max(BytesMin, Math.Max(needed, Math.Min(BytesMax, 2L * _bytes.Length))));
+            : ArrayPool<byte>.Shared.Rent((int)Math.Max(needed, Math.Min(BytesMax, 2L * _bytes.Length)));
         _bytes.AsSpan(0, _length).CopyTo(larger);
         Return();
         (_bytes, _isRented) = (larger, !isLarge);

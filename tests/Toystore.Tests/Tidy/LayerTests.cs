@@ -13,6 +13,7 @@ public sealed class LayerTests
     private static readonly string[] Node =
     [
         "Runtime",
+        "Sockets",
         "Cluster",
         "Peers.Messages",
         "Peers",

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using CsCheck;
+using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Peers;
 
@@ -17,6 +19,31 @@ public sealed class MessageTableTests
     [Fact]
     public void Every_reply_can_be_read_and_is_drawn_by_the_tests_of_frames() =>
         Compare(MessagesOf<PeerReply>(), reply => MessageTable.Reply(reply.Type) is not null, PeerGen.Replies);
+
+    [Fact]
+    public void A_node_knows_what_to_do_with_every_request() =>
+        TestCluster.Run(async cluster =>
+        {
+            // These have no content, so most fail, but only after they were recognized. Those about the topology never reach the engine.
+            foreach (
+                var request in MessagesOf<PeerRequest>()
+                    .Where(request => request is not (PeerRequest.Register or PeerRequest.AskTopology or PeerRequest.Enter))
+            )
+            {
+                var reply = await cluster
+                    .Nodes[0]
+                    .Network.CallAsync(
+                        cluster.Nodes[1].Id,
+                        cluster.Nodes[0].Engine.Snapshot.Epoch,
+                        request,
+                        Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
+                        CancellationToken.None
+                    );
+                Assert.DoesNotContain("unknown request", $"{reply as PeerReply.Failed}", StringComparison.Ordinal);
+            }
+
+            cluster.Fabric.Failures.Clear();
+        });
 
     [Fact]
     public void No_two_messages_have_the_same_type()

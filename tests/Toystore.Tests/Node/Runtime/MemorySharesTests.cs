@@ -12,7 +12,7 @@ public sealed class MemorySharesTests
     [Theory]
     [InlineData(96, 12, 2, 6, 12, 32, 6)]
     [InlineData(768, 96, 16, 48, 96, 128, 48)]
-    [InlineData(65536, 256, 32, 64, 128, 128, 256)]
+    [InlineData(65536, 256, 32, 64, 128, 128, 8192)]
     public void Each_consumer_has_its_share_up_to_a_limit(
         long available,
         long clientValues,

@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
+using Toystore.Node.Sockets;
 using Toystore.Storage;
 using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
@@ -47,6 +48,33 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         Assert.Equal(["+OK", "+OK", "1", "$-1", "+OK"], await RepliesAsync(client, 5));
         Assert.Equal(["a", "b", "c"], WrittenKeys(Assert.Single(_store.Asked).Batch));
         Assert.Equal(["1", "2", "3"], [await client.AskAsync("GET a"), await client.AskAsync("GET b"), await client.AskAsync("GET c")]);
+    }
+
+    [Fact]
+    public async Task Writes_of_all_connections_in_a_round_reach_the_store_as_one_and_no_read_waits_for_them()
+    {
+        _store.Asked.Clear();
+        _store.HoldWrites();
+        var clients = await InOneRoundAsync("SET a 1", "GET k", "SET b 2", "SET c 3");
+        Assert.Equal("0", await clients[1].ReplyAsync());
+        _store.ReleaseWrites();
+        Assert.Equal(["+OK", "+OK", "+OK"], [await clients[0].ReplyAsync(), await clients[2].ReplyAsync(), await clients[3].ReplyAsync()]);
+        Assert.Equal(
+            ["a", "b", "c"],
+            WrittenKeys(Assert.Single(_store.Asked, asked => asked.Batch.Changes[0].Key.Area == StoreArea.Data).Batch)
+        );
+    }
+
+    [Fact]
+    public async Task Each_connection_of_a_round_gets_its_own_replies_also_where_they_share_keys_or_fill_several_batches()
+    {
+        var clients = await InOneRoundAsync([
+            .. Enumerable.Range(0, 100).Select(i => $"SET k same\r\nSET k{i} old\r\nSET other{i} x\r\nSET k{i} {i}\r\nGET k{i}\r\nGET k"),
+        ]);
+        foreach (var (i, client) in clients.Index())
+        {
+            Assert.Equal(["+OK", "+OK", "+OK", "+OK", $"{i}", "same"], await RepliesAsync(client, 6));
+        }
     }
 
     [Fact]
@@ -140,6 +168,24 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         var statistics = await client.AskAsync("INFO commandstats");
         Assert.Contains("cmdstat_set:calls=2,", statistics, StringComparison.Ordinal);
         Assert.Contains("cmdstat_get:calls=1,", statistics, StringComparison.Ordinal);
+    }
+
+    // Sends each text on a connection of its own.
+    private async Task<RespClient[]> InOneRoundAsync(params string[] requests)
+    {
+        using var loop = new SocketLoop(new ManualTime());
+        var sent = new TaskCompletionSource<RespClient[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        loop.Run(() =>
+        {
+            var clients = Array.ConvertAll(requests, _ => _server.Connect());
+            foreach (var (client, request) in clients.Zip(requests))
+            {
+                _ = client.SendAsync(request + "\r\n");
+            }
+
+            sent.SetResult(clients);
+        });
+        return await sent.Task;
     }
 
     private static async Task<List<string>> RepliesAsync(RespClient client, int count)

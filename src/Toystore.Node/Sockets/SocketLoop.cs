@@ -1,0 +1,183 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Toystore.Storage;
+
+namespace Toystore.Node.Sockets;
+
+/// <summary>
+/// A thread that serves sockets in rounds. A round reads all sockets that are ready, and only then writes to the log and to the peers, so
+/// requests that arrive together share these calls of the system, on whatever connections they came
+/// (docs/decisions/0017-sockets-are-served-in-rounds.md).
+/// </summary>
+/// <remarks>
+/// As a <see cref="SynchronizationContext"/> the loop brings code back to its thread, but does not promise that nothing else runs at the
+/// same time: a thread that is held up, by a disk that hangs for example, is replaced.
+/// </remarks>
+internal sealed class SocketLoop : SynchronizationContext, IDisposable
+{
+    /// <summary>The time after which a thread that does not go on is replaced; twice that at most.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100);
+
+    private const int EventsMax = 64;
+    private const int StepsMax = 1024; // between two looks at the sockets
+    private const int ThreadsMax = 16;
+
+    [ThreadStatic]
+    private static Queue<Action>? _afterRound; // null unless the thread is taking steps
+
+    private readonly Epoll _epoll = new();
+    private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
+    private readonly ConcurrentQueue<Step> _steps = new(); // a few for each socket, and for each request that is under way
+    private readonly ConcurrentQueue<WatchedSocket> _unfinished = new(); // each socket once at most
+    private readonly ITimer _watchdog;
+    private volatile Thread? _thread; // null at the end
+    private long _lastId;
+    private int _threads;
+    private int _progress;
+    private int _progressSeen = -1;
+    private bool _isAsleep;
+
+    public SocketLoop(TimeProvider time)
+    {
+        StartThread();
+        _watchdog = time.CreateTimer(static loop => ((SocketLoop)loop!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>
+    /// Has the current thread run an action once it has read all that has arrived. Returns false if it is not in a round.
+    /// </summary>
+    public static bool TryRunAfterRound(Action action)
+    {
+        _afterRound?.Enqueue(action);
+        return _afterRound is not null;
+    }
+
+    /// <summary>Watches a socket that does not block, until <see cref="Forget"/>.</summary>
+    /// <exception cref="IOException">The system has no room for another socket.</exception>
+    public WatchedSocket Watch(Socket socket)
+    {
+        var watched = new WatchedSocket(socket, Interlocked.Increment(ref _lastId), this);
+        _sockets[watched.Id] = watched;
+        try
+        {
+            _epoll.Watch(socket.SafeHandle, watched.Id, Epoll.Events.Readable | Epoll.Events.Writable | Epoll.Events.Ended);
+            return watched;
+        }
+        catch
+        {
+            Forget(watched);
+            throw;
+        }
+    }
+
+    /// <summary>Stops watching a socket, before it is closed.</summary>
+    public void Forget(WatchedSocket watched)
+    {
+        if (_sockets.TryRemove(watched.Id, out _))
+        {
+            _epoll.Forget(watched.Socket.SafeHandle);
+        }
+    }
+
+    /// <summary>Has a socket that may hold more bytes read again in the next round. For a step of the loop only.</summary>
+    public void ReadAgain(WatchedSocket watched) => _unfinished.Enqueue(watched);
+
+    /// <inheritdoc/>
+    public override void Post(SendOrPostCallback d, object? state) => Add(new Step(d, state, this));
+
+    /// <summary>Runs an action on the loop's thread, but not in its context: what the action awaits goes on anywhere.</summary>
+    public void Run(Action action) => Add(new Step(static action => ((Action)action!)(), action, null));
+
+    /// <summary>Ends the loop. Its sockets have to be closed before.</summary>
+    public void Dispose()
+    {
+        _watchdog.Dispose();
+        _thread = null;
+        _epoll.Wake();
+    }
+
+    private void Add(Step step)
+    {
+        _steps.Enqueue(step);
+        if (Thread.CurrentThread != _thread && Interlocked.Exchange(ref _isAsleep, false))
+        {
+            _epoll.Wake();
+        }
+    }
+
+    private void StartThread()
+    {
+        Interlocked.Increment(ref _threads);
+        (_thread = new Thread(Work) { IsBackground = true, Name = "toystore-loop" }).UnsafeStart();
+    }
+
+    private void Check()
+    {
+        var progress = Volatile.Read(ref _progress);
+        if (progress == _progressSeen && progress % 2 != 0 && _threads < ThreadsMax && _thread is not null)
+        {
+            StartThread();
+        }
+
+        _progressSeen = progress;
+        _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+    }
+
+    private void Work()
+    {
+        Span<int> events = stackalloc int[EventsMax * Epoll.EventLength];
+        var afterRound = new Queue<Action>();
+        while (Thread.CurrentThread == _thread)
+        {
+            Volatile.Write(ref _progress, (_progress | 1) + 1); // even while it waits for sockets
+            Interlocked.Exchange(ref _isAsleep, true);
+            var count = _epoll.Wait(events, sleeps: _steps.IsEmpty && _unfinished.IsEmpty);
+            Volatile.Write(ref _isAsleep, false);
+            Volatile.Write(ref _progress, _progress | 1);
+            for (var index = 0; index < count; index++)
+            {
+                var (id, happened) = Epoll.Read(events, index);
+                _sockets.GetValueOrDefault(id)?.Notice(happened);
+            }
+
+            while (_unfinished.TryDequeue(out var socket))
+            {
+                socket.Readable.Set();
+            }
+
+            TakeSteps(afterRound);
+        }
+
+        Interlocked.Decrement(ref _threads);
+        _epoll.Wake(); // the next thread may sleep, and this one has said that nobody does
+    }
+
+    private void TakeSteps(Queue<Action> afterRound)
+    {
+        var clean = ExecutionContext.Capture()!;
+        for (var left = StepsMax; left > 0 && !_steps.IsEmpty; )
+        {
+            using var writes = GatheredWrites.Begin();
+            _afterRound = afterRound;
+            for (; left > 0 && _steps.TryDequeue(out var step); left--)
+            {
+                SetSynchronizationContext(step.Context);
+                step.Callback(step.State);
+                ExecutionContext.Restore(clean);
+                Interlocked.Add(ref _progress, 2);
+            }
+
+            SetSynchronizationContext(this);
+            _afterRound = null;
+            while (afterRound.TryDequeue(out var action))
+            {
+                action();
+            }
+
+            SetSynchronizationContext(null);
+        }
+    }
+
+    private readonly record struct Step(SendOrPostCallback Callback, object? State, SynchronizationContext? Context);
+}

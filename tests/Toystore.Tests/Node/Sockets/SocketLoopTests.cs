@@ -1,0 +1,117 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Toystore.Node.Sockets;
+
+namespace Toystore.Tests.Node.Sockets;
+
+public sealed class SocketLoopTests : IAsyncLifetime
+{
+    private readonly ManualTime _time = new();
+    private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private SocketLoops _loops = null!;
+    private IConnectionListener _listener = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _loops = new SocketLoops(2, _time);
+        _listener = await _loops.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        await _listener.DisposeAsync();
+        _loops.Dispose();
+    }
+
+    [Fact]
+    public async Task More_bytes_than_any_buffer_holds_come_back_in_order()
+    {
+        await _loops.ConnectAsync(_client, _listener.EndPoint, Cancel);
+        var (near, far) = (_loops.Serve(_client), (await _listener.AcceptAsync(Cancel))!);
+        var echoing = far.Transport.Input.CopyToAsync(far.Transport.Output, Cancel);
+        var (sent, received) = (new byte[24 << 20], new byte[24 << 20]);
+        new Random(1).NextBytes(sent);
+        var sending = near.Output.WriteAsync(sent, Cancel);
+        await near.Input.AsStream().ReadExactlyAsync(received, Cancel);
+        await sending;
+        Assert.True(sent.AsSpan().SequenceEqual(received));
+
+        await near.DisposeAsync();
+        await echoing;
+        await far.DisposeAsync();
+    }
+
+    // One event tells of the bytes and of their end.
+    [Fact]
+    public async Task A_client_that_has_said_all_is_still_answered()
+    {
+        await _client.ConnectAsync(_listener.EndPoint, Cancel);
+        using var answer = new StreamReader(new NetworkStream(_client));
+        _client.Send("hello"u8);
+        _client.Shutdown(SocketShutdown.Send);
+        await using (var served = (await _listener.AcceptAsync(Cancel))!)
+        {
+            await served.Transport.Input.CopyToAsync(served.Transport.Output, Cancel);
+            await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Timeout.Infinite, served.ConnectionClosed));
+        }
+
+        Assert.Equal("hello", await answer.ReadToEndAsync(Cancel));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_that_either_side_breaks_ends_its_reader_and_its_writer(bool isClient)
+    {
+        await _client.ConnectAsync(_listener.EndPoint, Cancel);
+        await using var served = (await _listener.AcceptAsync(Cancel))!;
+        var reading = served.Transport.Input.CopyToAsync(Stream.Null, Cancel);
+        var writing = served.Transport.Output.WriteAsync(new byte[64 << 20], Cancel);
+        Assert.False(writing.IsCompleted);
+        if (isClient)
+        {
+            _client.Close(timeout: 0);
+        }
+        else
+        {
+            served.Abort();
+        }
+
+        Assert.True((await writing).IsCompleted);
+        Assert.Equal(!isClient, await Record.ExceptionAsync(() => reading) is ConnectionAbortedException);
+    }
+
+    [Fact]
+    public async Task An_address_where_nobody_listens_refuses()
+    {
+        using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var refused = await Assert.ThrowsAsync<SocketException>(() => _loops.ConnectAsync(_client, taken.LocalEndPoint!, Cancel).AsTask());
+        Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
+    }
+
+    [Fact]
+    public async Task An_address_that_is_taken_says_so() =>
+        await Assert.ThrowsAsync<AddressInUseException>(() => _loops.BindAsync(_listener.EndPoint, Cancel).AsTask());
+
+    [Fact]
+    public async Task A_thread_that_hangs_is_replaced()
+    {
+        using var loop = new SocketLoop(_time);
+        var (hangs, goesOn) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        loop.Run(() =>
+        {
+            hangs.SetResult();
+            goesOn.Task.Wait();
+        });
+        await hangs.Task;
+        loop.Run(goesOn.SetResult);
+        Assert.False(goesOn.Task.IsCompleted);
+        _time.Advance(2 * SocketLoop.Patience);
+        await goesOn.Task.WaitAsync(Cancel);
+    }
+}
