@@ -103,6 +103,13 @@ public sealed class SteeringTests : RealProcessTests
             );
         }
 
+        using var client = paused.Connect();
+        await Patience.UntilAsync(
+            "n3 takes writes again, a second after its standstill",
+            async () => await client.PutAsync("again", new Value("yes"u8.ToArray()), null, Cancel) is WriteOutcome.Done,
+            Cancel
+        );
+
         load.Mark();
         var until = load.Requests + RequestsOnceDead;
         await Patience.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);

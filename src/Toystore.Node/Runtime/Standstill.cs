@@ -10,8 +10,8 @@ namespace Toystore.Node.Runtime;
 /// </remarks>
 internal sealed class Standstill : IDisposable
 {
-    /// <summary>The time for which writes are refused after a standstill.</summary>
-    public static readonly TimeSpan Aftermath = TimeSpan.FromMilliseconds(100);
+    /// <summary>The time for which writes are refused after a standstill: enough for a busy machine to read all sockets.</summary>
+    public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
