@@ -29,6 +29,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private const int PageRecords = 16 << 10;
     private const int PageBytes = 4 << 20;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AfterFirstFailure = TimeSpan.FromSeconds(15); // it may pass, and other owners may wait for the slot
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -182,6 +183,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
                 }
 
                 _alone.ExceptWith(lot.Slots);
+                lot.Slots.ForEach(slot => _notBefore.Remove(slot));
                 Adapt(lot.Slots.Count, _keys - before);
             }
             catch (StoreException problem)
@@ -228,7 +230,8 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
             return;
         }
 
-        _notBefore[lot[0]] = time.GetTimestamp() + (long)(AfterFailure.TotalSeconds * time.TimestampFrequency);
+        var pause = _notBefore.ContainsKey(lot[0]) ? AfterFailure : AfterFirstFailure;
+        _notBefore[lot[0]] = time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency);
         Log.NotScanned(logger, lot[0], problem.Message);
     }
 

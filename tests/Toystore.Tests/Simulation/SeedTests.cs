@@ -123,6 +123,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(11_000_012));
 
     [Fact]
+    public void A_read_error_that_passes_does_not_hold_up_the_refill_of_another_owner_for_a_minute() =>
+        Assert.Null(Replay.Failure(13_001_819));
+
+    [Fact]
     public void A_tree_is_right_after_a_record_has_rotted_between_being_read_and_being_replaced() =>
         Assert.Null(Replay.Failure(11_000_620));
 
