@@ -103,10 +103,10 @@ public sealed class SteeringTests : RealProcessTests
             );
         }
 
-        using var client = paused.Connect();
+        using var writer = paused.Connect();
         await Patience.UntilAsync(
             "n3 takes writes again, a second after its standstill",
-            async () => await client.PutAsync("again", new Value("yes"u8.ToArray()), null, Cancel) is WriteOutcome.Done,
+            async () => await writer.PutAsync("again", new Value("yes"u8.ToArray()), null, Cancel) is WriteOutcome.Done,
             Cancel
         );
 
