@@ -44,11 +44,20 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
     }
 
     // A coordinator may have replaced a write by the next one before any disk had it. Whoever holds that one has heard of this one, which
-    // the answer names: no dot in its context is higher.
+    // the answer names: no dot in its context is higher. The answer of a batch has no context: there it is one of the writes that
+    // the same node was sent since.
     private List<Dot> DotsOf(WriteOp write, WriteOutcome.Done done) =>
-        write.Dots.Count > 0 || history.ContextOf(write.Key, done.Context) is not { } context || context.Highest == default
-            ? write.Dots
-            : [context.Highest];
+        write.Dots.Count > 0 ? write.Dots
+        : done.Context == default
+            ?
+            [
+                .. history
+                    .Of(write.Key)
+                    .Writes.Where(next => next.Node == write.Node && next.SentAt >= write.SentAt)
+                    .SelectMany(next => next.Dots),
+            ]
+        : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? [context.Highest]
+        : [];
 
     private int CountHolders(WriteOp write, Dot dot, bool isDurable)
     {

@@ -123,6 +123,9 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(11_000_012));
 
     [Fact]
+    public void A_write_of_a_batch_is_done_where_owners_hold_the_one_that_replaced_it() => Assert.Null(Replay.Failure(11_006_047));
+
+    [Fact]
     public void A_read_error_that_passes_does_not_hold_up_the_refill_of_another_owner_for_a_minute() =>
         Assert.Null(Replay.Failure(13_001_819));
 
