@@ -13,6 +13,7 @@ internal static class FoundLate
         ["batch-asks-for-no-last"] = 11_000_199,
         ["batch-keeps-its-topology"] = 11_000_076,
         ["batch-read-needs-no-word"] = 11_000_007,
+        ["batch-replaces-nothing"] = 13_000_230,
         ["batch-writes-old-owner-only"] = 11_000_028,
         ["batch-waits-for-the-disk"] = 11_000_011,
         ["clock-adopts-nothing"] = 23,
@@ -62,7 +63,7 @@ internal static class FoundLate
         ["unknowing-answers"] = 9_000_029,
         ["unknowing-counts"] = 590,
         ["unknowing-lost"] = 9_000_042,
-        ["unknown-raise-not-settled"] = 5_000_192,
+        ["unknown-raise-not-settled"] = 5_000_243,
         ["unreadable-written-over"] = 418,
         ["zone-moves-nothing"] = 3_000_096,
     };

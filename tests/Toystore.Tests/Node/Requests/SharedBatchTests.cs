@@ -27,6 +27,23 @@ public sealed class SharedBatchTests
             await AssertAllHoldAsync(cluster, "1");
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Under_the_policy_replace_a_write_leaves_one_value_or_is_left_to_a_single_request(bool isBehind) =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Nodes[0].Store.Rule = _ => isBehind ? StoreWrite.Overloaded : StoreWrite.Done;
+            await cluster.PutAsync(1, "new:k", "earlier", w: isBehind ? 2 : 3);
+            await cluster.PassAsync(10);
+            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Done;
+            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
+            Assert.True(batch.TryWrite("new:k", "later"u8.ToArray()));
+            await batch.EndAsync();
+            Assert.Equal(isBehind, batch.OutcomeOf(0) is null);
+            Assert.Equal(isBehind ? "earlier" : "later", await cluster.ReadAsync(2, "new:k", r: 3));
+        });
+
     [Fact]
     public void A_node_whose_clock_is_behind_writes_above_what_another_owner_holds() =>
         TestCluster.Run(async cluster =>
