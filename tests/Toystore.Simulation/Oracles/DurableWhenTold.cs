@@ -45,7 +45,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
 
     // A coordinator may have replaced a write by the next one before any disk had it. Whoever holds that one has heard of this one, which
     // the answer names: no dot in its context is higher. The answer of a batch has no context: there it is one of the writes that
-    // the same node was sent since.
+    // the same node had under way with it.
     private List<Dot> DotsOf(WriteOp write, WriteOutcome.Done done) =>
         write.Dots.Count > 0 ? write.Dots
         : done.Context == default
@@ -53,7 +53,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
             [
                 .. history
                     .Of(write.Key)
-                    .Writes.Where(next => next.Node == write.Node && next.SentAt >= write.SentAt)
+                    .Writes.Where(next => next.Node == write.Node && (next.IsPending || next.EndedAt >= write.SentAt))
                     .SelectMany(next => next.Dots),
             ]
         : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? [context.Highest]
