@@ -34,6 +34,7 @@ internal sealed class Introductions(
     private bool _wasHere;
     private bool _isDecided;
     private volatile bool _isOpen;
+    private volatile bool _isEmptyingUnnoted; // the disk did not take the note that it was emptied
     private volatile bool _isInDoubt; // another member remembers more of this disk, and that is not noted on the disk yet
 
     /// <summary>Completes when the disk has been read, so that this node can greet others.</summary>
@@ -154,7 +155,7 @@ internal sealed class Introductions(
         bool isEmptied;
         lock (_lock)
         {
-            isEmptied = known.IsNew && !_wasHere;
+            isEmptied = (known.IsNew && !_wasHere) || _isEmptyingUnnoted;
             _wasHere = true;
         }
 
@@ -169,11 +170,13 @@ internal sealed class Introductions(
         var why = isEmptied ? "its disk was emptied" : "its disk is an older copy of itself";
         if (!await FoundOlder(why) || !await known.LoseAllAsync(why) || !await life.RaiseTideAsync(remembered))
         {
+            _isEmptyingUnnoted |= isEmptied;
             return false;
         }
 
         life.TideAtStart = Math.Max(life.TideAtStart, remembered);
         HasFoundOlderDisk = true;
+        _isEmptyingUnnoted = false;
         _isInDoubt = false;
         return true;
     }

@@ -122,6 +122,12 @@ public sealed class SeedTests
     public void A_disk_that_hangs_holds_up_no_requests_for_longer_because_they_were_sent_together() =>
         Assert.Null(Replay.Failure(11_000_012));
 
+    [Theory]
+    [InlineData(13_004_810UL)]
+    [InlineData(13_004_878UL)]
+    public void A_node_serves_again_although_its_emptied_disk_refused_the_first_note_of_that(ulong seed) =>
+        Assert.Null(Replay.Failure(seed));
+
     [Fact]
     public void A_write_of_a_batch_is_done_where_owners_hold_the_one_that_replaced_it() => Assert.Null(Replay.Failure(11_006_047));
 
