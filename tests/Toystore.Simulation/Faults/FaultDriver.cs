@@ -182,6 +182,8 @@ internal sealed class FaultDriver
 
     private void Jump(SimulatedNode node, TimeSpan ahead)
     {
+        // A clock that is set back shows its latest time now, and a dot may have been minted since anybody looked.
+        _world.Oracles.History.Clocks.Look();
         node.Clock.Ahead += ahead;
         _world.Oracles.ClockWasSet();
     }

@@ -143,6 +143,9 @@ public sealed class SeedTests
     public void A_write_that_is_stored_in_time_is_not_late_whatever_the_clocks_say() => Assert.Null(Replay.Failure(13_000_962));
 
     [Fact]
+    public void A_write_is_not_late_for_a_reading_that_its_clock_showed_before_it_was_set_back() => Assert.Null(Replay.Failure(11_007_307));
+
+    [Fact]
     public void When_most_acceptors_are_lost_an_operator_forces_the_topology_and_changes_go_on()
     {
         var said = new List<string>();
