@@ -179,10 +179,9 @@ public struct ReadQuorum
     {
         get
         {
-            var merged = Merged.Digest;
             for (var owner = 0; owner < _owners; owner++)
             {
-                if ((_gaveDigest.Has(owner) || _gaveOnlyDigest.Has(owner)) && _digests[owner] != merged)
+                if (LacksContainerOf(owner))
                 {
                     return true;
                 }
@@ -191,6 +190,13 @@ public struct ReadQuorum
             return false;
         }
     }
+
+    /// <summary>True if this owner holds other values than <see cref="Merged"/>, and has given only their digest.</summary>
+    public readonly bool LacksContainerOf(int owner) =>
+        (_gaveDigest.Has(owner) || _gaveOnlyDigest.Has(owner)) && _digests[owner] != Merged.Digest;
+
+    /// <summary>True if this owner knows, and has given its container.</summary>
+    public readonly bool HasContainerOf(int owner) => _gaveContainer.Has(owner);
 
     /// <summary>True if this owner has given only a digest.</summary>
     public readonly bool NeedsContainer(int owner) => _gaveDigest.Has(owner);

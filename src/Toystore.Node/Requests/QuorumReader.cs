@@ -55,39 +55,65 @@ internal sealed class QuorumReader(CoordinationParts parts)
 
     /// <summary>
     /// Asks <paramref name="needed"/> owners for their copies, for a write that replaces them. If fewer answer in part of the time, returns
-    /// what is known, since such a write waits for nobody. Nothing is written back, because nobody is shown the result, and values may lack
-    /// their bytes.
+    /// what is known, since such a write is never refused for that. Nothing is written back, because nobody is shown the result, and values
+    /// may lack their bytes.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QuorumReading> AskAsync(ClusterSnapshot cluster, Key key, int needed, bool sloppy, Deadline deadline)
     {
         var until = Deadline.After(deadline.Remaining(parts.Time) * 0.75, parts.Time);
-        var isPartial = false;
+        var slot = Slot.Of(key);
+        var merged = Container.Empty;
+        var lacking = default(OwnerSet); // owners whose digests differed, and whose containers have come in no round
         for (var containersOnly = false; ; containersOnly = true)
         {
             var half = Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time);
-            var own =
-                cluster.PositionToRead(Slot.Of(key)) >= 0
-                    ? parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None).AsTask()
-                    : null;
+            var own = cluster.PositionToRead(slot) >= 0 ? parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None).AsTask() : null;
             var gathering = _gatherings.Rent().Begin(cluster, key, needed, sloppy, half, containersOnly, own, CancellationToken.None);
+            bool isWhole;
+            ReadQuorum heard;
+            OwnerSet asked;
+            Newer newer;
             try
             {
-                var isWhole = await gathering.DecideAsync() is ReadState.Agreed or ReadState.NeedsRepair;
-                isPartial |= gathering.Fold().LacksContainers;
-                var reading = gathering.Reading() with { Newer = gathering.Newer, IsPartial = isPartial };
-                if (isWhole || reading.Newer.IsThere || needed == 1 || until.HasPassed(parts.Time))
-                {
-                    return reading;
-                }
-
-                // Some owners do not answer. The copies of the others are needed all the same, and some may have sent only a digest that
-                // differs.
-                needed--;
+                isWhole = await gathering.DecideAsync() is ReadState.Agreed or ReadState.NeedsRepair;
+                (heard, asked, newer) = (gathering.Fold(), gathering.Asked, gathering.Newer);
             }
             finally
             {
                 gathering.LetGo();
+            }
+
+            if (!containersOnly && (!isWhole || heard.StandIns > 0) && !newer.IsThere)
+            {
+                // Who has let half of the time pass is not asked again. But the read may have spent that on waiting for the container
+                // behind a digest, and have left another owner unasked.
+                var isLate = half.HasPassed(parts.Time);
+                var question = new PatientQuestion(parts, cluster, key, heard, isLate ? until : half);
+                (heard, newer) = await question.AskAsync(except: isLate ? asked : default, awaitsSuspects: !isLate && !isWhole);
+            }
+
+            merged = containersOnly ? merged.Merge(heard.Merged) : heard.Merged;
+            var containers = heard.StandIns;
+            for (var owner = 0; owner < cluster.Ring.Owners(slot).Length; owner++)
+            {
+                if (heard.HasContainerOf(owner))
+                {
+                    containers++;
+                    lacking.Remove(owner);
+                }
+                else if (heard.LacksContainerOf(owner))
+                {
+                    lacking.Add(owner);
+                }
+            }
+
+            // Some owners do not answer. The copies of the others are needed all the same, and some may have sent only a digest that
+            // differs: the next round asks for one container less, unless as many are here.
+            needed--;
+            if (isWhole || newer.IsThere || containers >= needed || until.HasPassed(parts.Time))
+            {
+                return new QuorumReading(merged, heard.Answers, heard.StandIns, "") { Newer = newer, IsPartial = lacking.Count > 0 };
             }
         }
     }

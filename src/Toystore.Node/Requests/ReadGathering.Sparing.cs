@@ -50,7 +50,7 @@ internal sealed partial class ReadGathering
         (_cluster, _key, _slot, _epoch) = (null!, default, default, default);
         (_self, _needed, _owners, _standIns) = (0, 0, 0, 0);
         (_deadline, _containersOnly, _own, _cancellation) = (default, false, null, default);
-        (_fold, _asked, _askedContainer, _underway) = (default, default, default, 0);
+        (_fold, _asked, _askedContainer, _askedTooLate, _underway) = (default, default, default, default, 0);
         (_hedged, _hedgeDue, _isLate, _expired, _decided) = (false, false, false, false, false);
         (_detail, _newer) = (null, default);
         Reset();

@@ -39,6 +39,7 @@ internal sealed partial class ReadGathering : Gathering
     private ReadQuorum _fold;
     private OwnerSet _asked;
     private OwnerSet _askedContainer;
+    private OwnerSet _askedTooLate;
     private int _underway;
     private bool _hedged;
     private bool _hedgeDue;
@@ -153,6 +154,18 @@ internal sealed partial class ReadGathering : Gathering
         lock (_lock)
         {
             return new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, "");
+        }
+    }
+
+    /// <summary>The members that have been asked, without owners whose turn came when the time was up.</summary>
+    public OwnerSet Asked
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _asked - _askedTooLate;
+            }
         }
     }
 
@@ -355,6 +368,11 @@ internal sealed partial class ReadGathering : Gathering
                 default:
                     _fold.AddFailure(owner);
                     _detail ??= $"{node}: {Describe(reply)}";
+                    if (sent >= _deadline.Timestamp)
+                    {
+                        _askedTooLate.Add(owner);
+                    }
+
                     break;
             }
         }

@@ -37,8 +37,8 @@ internal static class ReplaceMutations
                 "Where too few owners answer, what the others hold is not asked for.",
                 new Edit(
                     "src/Toystore.Node/Requests/QuorumReader.cs",
-                    "if (isWhole || reading.Newer.IsThere",
-                    "if (IsPlanted || isWhole || reading.Newer.IsThere"
+                    "if (isWhole || newer.IsThere",
+                    "if (IsPlanted || isWhole || newer.IsThere"
                 )
             )
             {

@@ -145,6 +145,18 @@ public sealed class SeedTests
     [Fact]
     public void A_write_is_not_late_for_a_reading_that_its_clock_showed_before_it_was_set_back() => Assert.Null(Replay.Failure(11_007_307));
 
+    [Theory]
+    [InlineData(13_002_634UL)]
+    [InlineData(13_004_662UL)]
+    public void A_value_is_replaced_although_one_owner_does_not_know_and_another_is_overloaded(ulong seed) =>
+        Assert.Null(Replay.Failure(seed));
+
+    [Fact]
+    public void A_value_is_replaced_although_two_owners_fail_before_the_third_has_answered() => Assert.Null(Replay.Failure(13_004_311));
+
+    [Fact]
+    public void A_value_is_replaced_although_the_container_behind_a_digest_is_late() => Assert.Null(Replay.Failure(13_004_311, [4]));
+
     [Fact]
     public void When_most_acceptors_are_lost_an_operator_forces_the_topology_and_changes_go_on()
     {

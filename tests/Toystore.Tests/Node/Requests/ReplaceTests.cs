@@ -197,6 +197,89 @@ public sealed class ReplaceTests
             Assert.Equal("newest", await cluster.ReadAsync(2, Key, r: 3));
         });
 
+    [Fact]
+    public void Owners_that_are_overloaded_for_a_moment_are_asked_again() =>
+        TestCluster.Run(async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
+            var writing = cluster.PutAsync(0, Key, "new");
+            await cluster.PassAsync(20);
+            cluster.Heal();
+            await writing;
+            Assert.Equal("new", await cluster.ReadAsync(2, Key, r: 3));
+        });
+
+    [Fact]
+    public void Owners_that_stay_overloaded_are_asked_a_few_times_and_the_write_goes_on() =>
+        TestCluster.Run(async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
+            cluster.Fabric.Sent.Clear();
+            await cluster.PutAsync(0, Key, "new");
+            await cluster.PassAsync(5000);
+            Assert.InRange(cluster.Fabric.Sent.Count(sent => IsQuestion(sent.Request)), 4, 40);
+        });
+
+    [Fact]
+    public void Owners_whose_disks_fail_for_a_moment_are_asked_again() =>
+        TestCluster.Run(async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            cluster.Nodes[1].Store.MakeUnreadable(Key);
+            cluster.Nodes[2].Store.MakeUnreadable(Key);
+            var writing = cluster.PutAsync(0, Key, "new");
+            await cluster.PassAsync(20);
+            cluster.Nodes[1].Store.MakeReadable(Key);
+            cluster.Nodes[2].Store.MakeReadable(Key);
+            await writing;
+            cluster.Heal();
+            Assert.Equal("new", await cluster.ReadAsync(2, Key, r: 3));
+        });
+
+    // Two answers are out of reach before the only one that can come is here.
+    [Fact]
+    public void The_last_owner_that_can_answer_is_waited_for() =>
+        TestCluster.Run(async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            cluster.Nodes[0].Store.MakeUnreadable(Key);
+            cluster.Link(0, 1).Delay = static () => TimeSpan.FromMilliseconds(20);
+            cluster.Link(0, 2).Rule = _ =>
+            {
+                cluster.Nodes[0].Store.MakeReadable(Key);
+                return Passage.Refuse;
+            };
+            await cluster.PutAsync(0, Key, "new");
+            cluster.Heal();
+            Assert.Equal("new", await cluster.ReadAsync(2, Key, r: 3));
+        });
+
+    [Fact]
+    public void Another_owner_is_asked_if_the_container_behind_a_digest_does_not_come() =>
+        TestCluster.Run(async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            var containers = 0;
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = request =>
+                request is PeerRequest.ReadContainer && containers++ == 0 ? Passage.LoseReply : Passage.Deliver;
+            await cluster.PutAsync(0, Key, "new");
+            cluster.Heal();
+            Assert.Equal("new", await cluster.ReadAsync(2, Key, r: 3));
+        });
+
+    // All three owners are needed. One sends a digest that differs, and then the other turns out to be away.
+    [Fact]
+    public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() => TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        {
+            await MissAsync(cluster, "old");
+            cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
+            Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Key));
+            cluster.Heal();
+            Assert.Equal("-", await cluster.ReadAsync(2, Key, r: 3));
+        });
+
     // The clock of its coordinator is behind the marks of the others, who take only the second try.
     [Fact]
     public void A_write_that_is_minted_again_replaces_nothing_that_has_come_since_its_first_try() =>
@@ -227,4 +310,14 @@ public sealed class ReplaceTests
             var found = Assert.IsType<ReadOutcome.Found>(await cluster[2].GetAsync(Key, new ReadOptions { R = 3 }));
             Assert.Equal(["mine", "yours"], found.Values.Select(value => System.Text.Encoding.UTF8.GetString(value.Bytes.Span)).Order());
         });
+
+    private static bool IsQuestion(PeerRequest request) => request is PeerRequest.ReadDigest or PeerRequest.ReadContainer;
+
+    // Writes a value that the first node does not get: it can ask the others, and they cannot reach it.
+    private static async Task MissAsync(TestCluster cluster, string text)
+    {
+        cluster.Isolate(0);
+        await cluster.PutAsync(1, Key, text, w: 2);
+        cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static _ => Passage.Deliver;
+    }
 }

@@ -1,0 +1,162 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Goes on asking owners what they hold, for a write that replaces it, after a read has heard too few of them.
+/// </summary>
+/// <remarks>
+/// A read gives up as soon as R answers are out of reach, since it then shows nothing. The write goes on in any case, and whatever it has
+/// not heard of stays beside it. So every owner matters: one whose answer was still on its way, one that does not know but holds what came
+/// after its loss, and one that is overloaded or could not read its disk this time.
+/// </remarks>
+/// <param name="parts">The parts of this node.</param>
+/// <param name="cluster">The cluster as the read saw it.</param>
+/// <param name="key">The key.</param>
+/// <param name="heard">The answers that the read got.</param>
+/// <param name="until">The moment at which the write goes on with what is known.</param>
+internal sealed class PatientQuestion(CoordinationParts parts, ClusterSnapshot cluster, Key key, ReadQuorum heard, Deadline until)
+    : Gathering
+{
+    // The pause before an owner is asked again doubles from the one to the other.
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(128);
+
+    private readonly Slot _slot = Slot.Of(key);
+
+    // Guards the fields below.
+    private readonly Lock _lock = new();
+    private ReadQuorum _fold = heard;
+    private int _underway;
+    private bool _isOver;
+    private Newer _newer;
+
+    /// <summary>
+    /// Asks all owners that have not given their containers, until the read's R have, all have answered or are out of reach, or the time is
+    /// up. <paramref name="except"/>: owners to leave out. <paramref name="awaitsSuspects"/>: false to leave out those that have not
+    /// answered lately, too.
+    /// </summary>
+    public async ValueTask<(ReadQuorum Heard, Newer Newer)> AskAsync(OwnerSet except, bool awaitsSuspects)
+    {
+        var before = _fold;
+        for (var owner = 0; owner < cluster.Ring.Owners(_slot).Length; owner++)
+        {
+            var node = cluster.Ring.Owners(_slot)[owner];
+            if (
+                !before.HasContainerOf(owner)
+                && !except.Has(owner)
+                && cluster.IsMember(node)
+                && (awaitsSuspects || node == cluster.Self || parts.Peers.Health(node).State != PeerState.Suspect)
+            )
+            {
+                lock (_lock)
+                {
+                    _underway++;
+                }
+
+                _ = AskAsync(owner, node);
+            }
+        }
+
+        if (!Ends())
+        {
+            parts.Wheel.Schedule(this, until);
+            while (!Ends())
+            {
+                await WaitAsync();
+            }
+
+            parts.Wheel.Cancel(this);
+        }
+
+        lock (_lock)
+        {
+            return (_fold, _newer);
+        }
+    }
+
+    protected internal override void OnDue()
+    {
+        lock (_lock)
+        {
+            _isOver = true;
+        }
+
+        SignalElsewhere();
+    }
+
+    private bool Ends()
+    {
+        lock (_lock)
+        {
+            return _isOver |= _underway == 0 || _fold.CanRestore || _newer.IsThere;
+        }
+    }
+
+    private async Unawaited AskAsync(int owner, NodeId node)
+    {
+        var reply = await AskOnceAsync(node);
+        for (var pause = PauseMin; reply is PeerReply.Overloaded or PeerReply.Failed; pause = pause < PauseMax ? pause * 2 : pause)
+        {
+            await Task.Delay(pause, parts.Time);
+            lock (_lock)
+            {
+                if (_isOver)
+                {
+                    return;
+                }
+            }
+
+            reply = await AskOnceAsync(node);
+        }
+
+        lock (_lock)
+        {
+            _underway--;
+            switch (reply)
+            {
+                case PeerReply.Held { Unknowing: true } held:
+                    _fold.AddUnknowing(owner, held.Container);
+                    break;
+                case PeerReply.Held held:
+                    _fold.AddContainer(owner, held.Container);
+                    break;
+                case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
+                    _newer = newer;
+                    break;
+                default:
+                    _fold.AddFailure(owner);
+                    break;
+            }
+        }
+
+        Signal();
+    }
+
+    private async ValueTask<PeerReply> AskOnceAsync(NodeId node)
+    {
+        if (node != cluster.Self)
+        {
+            return await parts.Peers.CallAsync(
+                node,
+                cluster.EpochOf(_slot),
+                new PeerRequest.ReadContainer(key),
+                until,
+                CancellationToken.None
+            );
+        }
+
+        var held = await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None);
+        return !parts.Cluster.IsSince(_slot, cluster.Topology.SinceOf(_slot)) ? new PeerReply.StaleEpoch(parts.Cluster.Now.Epoch)
+            : held.Trouble == RecordTrouble.Unreadable ? new PeerReply.Failed(HeldContainer.CannotBeRead)
+            : new PeerReply.Held(held.Container, held.Unknowing);
+    }
+}
