@@ -16,8 +16,8 @@ namespace Toystore.Node.Healing;
 /// <remarks>
 /// Each owner has at most one pass at a time. A check every second begins the passes that are due; there are no checks while there are no
 /// hints. All members with hints for an owner that comes back would begin at the same moment, so each one waits for a random time first. A
-/// pass in which something failed is followed by a pause that doubles. The calls use the links whatever membership says of the owner: no
-/// client waits for them.
+/// pass in which something failed is followed by a pause, which doubles as long as nothing is delivered. The calls use the links whatever
+/// membership says of the owner: no client waits for them.
 /// </remarks>
 internal sealed partial class HintDelivery(
     HintStore hintStore,
@@ -240,6 +240,7 @@ internal sealed partial class HintDelivery(
                 }
             }
 
+            var delivered = course.Delivered;
             var isDone = isAway ? await WalkAsync(tally.Target, course, SweepAsync) : await WalkAsync(tally.Target, course, DeliverAsync);
             if (isDone && !isAway)
             {
@@ -254,6 +255,7 @@ internal sealed partial class HintDelivery(
             }
             else if (!isAway)
             {
+                course.Failures = course.Delivered > delivered ? 0 : course.Failures;
                 var pause = PauseMin * Math.Pow(2, Math.Min(course.Failures++, 5));
                 course.From = Deadline.After((pause < PauseMax ? pause : PauseMax) * (0.5 + (random.Below(1024) / 2048.0)), time);
             }

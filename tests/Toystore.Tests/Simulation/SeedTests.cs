@@ -200,4 +200,8 @@ public sealed class SeedTests
                 .Distinct()
                 .Order()
         );
+
+    // Its link took two calls at a time, and the pause after each page doubled all the same.
+    [Fact]
+    public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
 }

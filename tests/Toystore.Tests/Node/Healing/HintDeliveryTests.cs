@@ -32,6 +32,29 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
+    public void The_pause_after_a_pass_that_failed_in_part_does_not_grow_while_some_hints_get_through() =>
+        Run(
+            async (cluster, away, holder) =>
+            {
+                cluster.Crash(away);
+                for (var i = 0; i < 12; i++)
+                {
+                    await cluster.PutAsync(cluster.OwnersOf(K)[0], $"{{key}}{i}", $"v{i}");
+                }
+
+                var stores = 0; // since it last asked for room
+                cluster.Link(holder, away).Rule = request =>
+                {
+                    stores = request is PeerRequest.AskRoom ? 0 : stores + (request is PeerRequest.Store ? 1 : 0);
+                    return request is PeerRequest.Store && stores > 1 ? Passage.Overload : Passage.Deliver;
+                };
+                await cluster.StartAsync(away);
+                await cluster.PassAsync(30_000);
+                Assert.Equal(0, HintsAt(cluster, holder));
+            }
+        );
+
+    [Fact]
     public void A_hint_is_kept_until_its_owner_has_it_on_its_disk() =>
         Run(
             async (cluster, away, holder) =>
