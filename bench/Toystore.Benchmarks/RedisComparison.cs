@@ -39,14 +39,46 @@ internal static class RedisComparison
             await cluster.RestAsync();
             foreach (var load in RedisLoads.All)
             {
-                await CompareAsync(output, rounds, load, contenders, keys);
+                var before = await AllocatedAsync(cluster);
+                var line = await CompareAsync(rounds, load, contenders, keys);
+                var allocated = (await AllocatedAsync(cluster) - before) / rounds / load.Requests;
+                await output.WriteLineAsync($"{line} | Toystore allocates {allocated} B");
+            }
+
+            if (setting.Nodes > 1)
+            {
+                await output.WriteLineAsync(await LatencyAsync(rounds, cluster));
             }
         }
 
         return 0;
     }
 
-    private static async Task CompareAsync(TextWriter output, int rounds, RedisLoad load, Contender[] contenders, int keys)
+    private static async Task<long> AllocatedAsync(BenchCluster cluster) =>
+        (await cluster.AskAsync("/v1/cluster/status"))
+            .GetProperty("members")
+            .EnumerateArray()
+            .Sum(static member => member.GetProperty("node").GetProperty("allocatedBytes").GetInt64());
+
+    // An open loop, which counts the time that a request has to wait before it is sent as well.
+    private static async Task<string> LatencyAsync(int rounds, BenchCluster cluster)
+    {
+        string[] words = ["--redis", "--connections", "50", "--duration", "4s", "--warmup", "1s"];
+        var found = new List<(double Rate, double Reads, double Writes)>();
+        for (var round = 0; round < rounds; round++)
+        {
+            var rate = (await cluster.BenchAsync([1], words)).GetProperty("operationsPerSecond").GetDouble() / 2;
+            var report = await cluster.BenchAsync([1], [.. words, "--rate", BenchCluster.Text(rate)]);
+            found.Add((rate, BenchCluster.Milliseconds(report, "reads", "p99"), BenchCluster.Milliseconds(report, "writes", "p99")));
+        }
+
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"  99th percentile at half the highest rate, {BenchCluster.Median(found.Select(static one => one.Rate)):N0}/s: GET {BenchCluster.Median(found.Select(static one => one.Reads)):0.0} ms, SET {BenchCluster.Median(found.Select(static one => one.Writes)):0.0} ms"
+        );
+    }
+
+    private static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
     {
         var found = contenders.Select(static _ => new List<(double Rate, double Microseconds)>()).ToList();
         for (var round = 0; round < rounds; round++)
@@ -70,7 +102,7 @@ internal static class RedisComparison
             );
         }
 
-        await output.WriteLineAsync(line);
+        return line;
     }
 
     private static string Describe(Contender contender, List<(double Rate, double Microseconds)> figures) =>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
 using System.Text.RegularExpressions;
 using StackExchange.Redis;
 
@@ -15,6 +17,7 @@ internal sealed record RedisLoad(string Name, int Requests, Func<int, int, Task<
 internal static partial class RedisLoads
 {
     private const int Callers = 200;
+    private const int Fillers = 10;
     private const int ValueBytes = 100;
 
     /// <summary>All loads.</summary>
@@ -27,12 +30,37 @@ internal static partial class RedisLoads
         new("80 % GET, 200 callers, 1 connection", 400_000, (port, keys) => CallAsync(port, keys, 400_000)),
     ];
 
-    /// <summary>Writes about as many keys as there are to be, and warms up the server.</summary>
-    public static async Task FillAsync(int port, int keys)
+    /// <summary>Writes every key that the loads use, and warms up the server. Returns the number of new keys a second.</summary>
+    public static async Task<double> FillAsync(int port, int keys)
     {
-        _ = await BenchmarkAsync(port, keys, "set", 64, Math.Max(200_000, keys * 2L));
-        _ = await BenchmarkAsync(port, keys, "get", 16, 200_000);
-        _ = await BenchmarkAsync(port, keys, "set", 1, 50_000);
+        var began = Stopwatch.GetTimestamp();
+        await Task.WhenAll(Enumerable.Range(0, Fillers).Select(filler => FillAsync(port, keys / Fillers * filler, keys / Fillers)));
+        var rate = keys / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        foreach (var load in All)
+        {
+            _ = await load.RunAsync(port, keys);
+        }
+
+        return rate;
+    }
+
+    private static async Task FillAsync(int port, int first, int count)
+    {
+        using var client = new TcpClient("127.0.0.1", port);
+        var (stream, value) = (client.GetStream(), new string('x', ValueBytes));
+        using var replies = new StreamReader(stream);
+        foreach (var some in Enumerable.Range(first, count).Chunk(100))
+        {
+            var requests = some.Select(key => $"*3\r\n$3\r\nSET\r\n$16\r\nkey:{key:000000000000}\r\n${ValueBytes}\r\n{value}\r\n");
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(string.Concat(requests)));
+            foreach (var key in some)
+            {
+                if (await replies.ReadLineAsync() is var reply && reply != "+OK")
+                {
+                    throw new InvalidOperationException($"Key {key} was not written: {reply}");
+                }
+            }
+        }
     }
 
     private static RedisLoad Benchmark(string verb, int pipeline, int requests) =>
