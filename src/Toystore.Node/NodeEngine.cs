@@ -54,6 +54,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store => _requests.Store;
 
+    /// <summary>The store of this node's records.</summary>
+    public IStore Records => _requests.Coordination.Store;
+
     /// <inheritdoc cref="RequestParts.BatchAfter"/>
     public RequestBatch BatchAfter(RequestBatch? last) => _requests.BatchAfter(last);
 

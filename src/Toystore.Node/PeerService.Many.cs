@@ -18,19 +18,15 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
-        var (replies, joined) = (new PeerReply[many.Each.Count], new int[many.Each.Count]);
+        var (replies, joined) = (new PeerReply[many.Each.Length], new int[many.Each.Length]);
         if (many.Each[0] is PeerRequest.CoordinateWrite)
         {
             return CoordinateAsync(snapshot, call, many, replies, cancellationToken);
         }
 
+        Prefetch(many);
         var group = Join(snapshot, call, many, joined);
-        ValueTask storing;
-        using (GatheredWrites.Pause()) // these are gathered already
-        {
-            storing = group?.WriteAsync() ?? default;
-        }
-
+        var storing = group?.WriteAsync() ?? default;
         Task? ending = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         for (var index = 0; index < replies.Length; index++)
         {
@@ -39,11 +35,25 @@ internal sealed partial class PeerService
 
         if (ending is not null)
         {
-            return FinishAsync(ending, many, replies, joined, group);
+            return FinishAsync(ending, replies, joined, group);
         }
 
-        AddStored(many, replies, joined, group);
+        AddStored(replies, joined, group);
         return new ValueTask<PeerReply>(new PeerReply.Many(replies));
+    }
+
+    private void Prefetch(PeerRequest.Many many)
+    {
+        var keys = new Prefetching(basis.Seams.Store);
+        foreach (var request in many.Each)
+        {
+            if (request is PeerRequest.OfKey some)
+            {
+                keys.Add(some.Key);
+            }
+        }
+
+        keys.Flush();
     }
 
     // Answers one request by itself. Returns a task that ends when this and all before it have their answers; null if they have.
@@ -57,6 +67,15 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
+        if (
+            many.Each[index] is (PeerRequest.ReadDigest or PeerRequest.ReadLast) and PeerRequest.OfKey read
+            && TryReadVersions(snapshot, call, read) is { } versions
+        )
+        {
+            replies[index] = versions;
+            return before;
+        }
+
         var answering = AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
         if (!answering.IsCompletedSuccessfully)
         {
@@ -82,8 +101,8 @@ internal sealed partial class PeerService
         {
             if (
                 many.Each[index] is PeerRequest.CoordinateWrite { IsPlain: true } write
-                && Fence(snapshot, call, write.Key, owns: true, out _) is null
-                && batch.TryWrite(write.Key, write.Value!.Value.Bytes)
+                && Fence(snapshot, call, write.Key, owns: true) is null
+                && batch.TryWrite(write.Key, write.Value!.Value.Bytes, write.Value.Value.ExpiresAt)
             )
             {
                 joined.Add(index);
@@ -115,11 +134,13 @@ internal sealed partial class PeerService
         for (var index = 0; index < joined.Length; index++)
         {
             joined[index] = -1;
-            if (
-                many.Each[index] is not PeerRequest.Store write
-                || write.For != default
-                || Fence(snapshot, call, write.Key, owns: true, out var since) is not null
-            )
+            if (many.Each[index] is not PeerRequest.StorePlain write)
+            {
+                continue;
+            }
+
+            var place = StoreKey.Data(write.Key);
+            if (Refusal(snapshot, call, place.Slot, owns: true) is not null)
             {
                 continue;
             }
@@ -128,11 +149,10 @@ internal sealed partial class PeerService
             {
                 group = Interlocked.Exchange(ref _spareGroups[(int)write.Durability], null)
                     ?? new Replica.Group(copies.Replica, write.Durability);
-                group.Expect(joined.Length);
+                group.Expect(joined.Length, snapshot);
             }
 
-            var change = new Arrived(write.Container, ArrivalOf(write, since) with { Completes = write.Completes });
-            if (write.Durability == group.Durability && group.TryJoin(StoreKey.Data(write.Key), change))
+            if (write.Durability == group.Durability && group.TryJoin(place, write.Container.Span))
             {
                 joined[index] = group.Count - 1;
             }
@@ -141,16 +161,13 @@ internal sealed partial class PeerService
         return group;
     }
 
-    private void AddStored(PeerRequest.Many many, PeerReply[] replies, int[] joined, Replica.Group? group)
+    private void AddStored(PeerReply[] replies, int[] joined, Replica.Group? group)
     {
         for (var index = 0; index < replies.Length; index++)
         {
             if (group is not null && joined[index] is >= 0 and var number)
             {
-                var local = group.TryChanged(number, out var result, out _)
-                    ? LocalWrite.Kept(result)
-                    : LocalWrite.Refused(CopyRefusal.NotWritable);
-                replies[index] = ReplyTo((PeerRequest.Store)many.Each[index], local, group[number]);
+                replies[index] = group[number] == StoreWrite.Done ? Stored : NotWritten(group[number]);
             }
         }
 
@@ -161,16 +178,10 @@ internal sealed partial class PeerService
         }
     }
 
-    private async ValueTask<PeerReply> FinishAsync(
-        Task ending,
-        PeerRequest.Many many,
-        PeerReply[] replies,
-        int[] joined,
-        Replica.Group? group
-    )
+    private async ValueTask<PeerReply> FinishAsync(Task ending, PeerReply[] replies, int[] joined, Replica.Group? group)
     {
         await ending;
-        AddStored(many, replies, joined, group);
+        AddStored(replies, joined, group);
         return new PeerReply.Many(replies);
     }
 

@@ -110,6 +110,7 @@ internal sealed partial class PeerService(
             is PeerRequest.ReadDigest
                 or PeerRequest.ReadLast
                 or PeerRequest.Store
+                or PeerRequest.StorePlain
                 or PeerRequest.ReadContainer
                 or PeerRequest.Many
         )
@@ -125,16 +126,18 @@ internal sealed partial class PeerService(
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
         call.Request switch
         {
-            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true, out _)
-                ?? ReadContainerAsync(read, cancellationToken),
-            PeerRequest.ReadValue read => Fence(snapshot, call, read.Key, owns: true, out _)
-                ?? new ValueTask<PeerReply>(ReadValue(read.Key)),
-            PeerRequest.ReadDigest read => Fence(snapshot, call, read.Key, owns: true, out _) ?? ReadDigestAsync(read, cancellationToken),
-            PeerRequest.ReadLast read => Fence(snapshot, call, read.Key, owns: true, out _) ?? ReadLastAsync(read, cancellationToken),
-            PeerRequest.Store { For: var target } write when target != default => Fence(snapshot, call, write.Key, owns: false, out _)
+            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true) ?? ReadContainerAsync(read, cancellationToken),
+            PeerRequest.ReadValue read => Fence(snapshot, call, read.Key, owns: true) ?? new ValueTask<PeerReply>(ReadValue(read.Key)),
+            PeerRequest.ReadDigest read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
+            PeerRequest.ReadLast read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
+            PeerRequest.StorePlain plain => plain.ToStore() is { } write
+                ? AnswerAsync(snapshot, call with { Request = write }, cancellationToken)
+                : new ValueTask<PeerReply>(new PeerReply.Failed("the bytes of a write are not a container with one version")),
+            PeerRequest.Store { For: var target } write when target != default => Fence(snapshot, call, write.Key, owns: false)
                 ?? KeepAsync(snapshot, write),
-            PeerRequest.Store write => Fence(snapshot, call, write.Key, owns: true, out var since) ?? StoreAsync(write, since),
-            PeerRequest.CoordinateRead read => Fence(snapshot, call, read.Key, owns: false, out _)
+            PeerRequest.Store write => Fence(snapshot, call, write.Key, owns: true)
+                ?? StoreAsync(write, snapshot.Topology.SinceOf(Slot.Of(write.Key))),
+            PeerRequest.CoordinateRead read => Fence(snapshot, call, read.Key, owns: false)
                 ?? CoordinateAsync(snapshot, read, call.Deadline, cancellationToken),
 
             // Any member may stand in for owners that cannot be reached, unless only owners count for the write.
@@ -142,10 +145,9 @@ internal sealed partial class PeerService(
                 snapshot,
                 call,
                 write.Key,
-                owns: write.Options.DependsOnValue || write.Options.Sloppy == false,
-                out _
+                owns: write.Options.DependsOnValue || write.Options.Sloppy == false
             ) ?? CoordinateAsync(snapshot, write, call.Deadline),
-            PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false, out _) ?? ReadKeptAsync(read, cancellationToken),
+            PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerRoundsAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
             PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintRoom.Ask(ask)),
@@ -157,18 +159,17 @@ internal sealed partial class PeerService(
 
     // Null if a request about a key may be done: its slot has not changed since the topology that the sender named, and this node owns the
     // slot, if that matters.
-    private static ValueTask<PeerReply>? Fence(ClusterSnapshot snapshot, in PeerCall call, Key key, bool owns, out ulong since)
+    private static ValueTask<PeerReply>? Fence(ClusterSnapshot snapshot, in PeerCall call, Key key, bool owns) =>
+        Refusal(snapshot, call, Slot.Of(key), owns) is { } refusal ? new ValueTask<PeerReply>(refusal) : null;
+
+    private static PeerReply? Refusal(ClusterSnapshot snapshot, in PeerCall call, Slot slot, bool owns)
     {
-        var slot = Slot.Of(key);
-        since = snapshot.Topology.SinceOf(slot);
-        if (call.Epoch.Number < since)
+        if (call.Epoch.Number < snapshot.Ring.LastChange && call.Epoch.Number < snapshot.Topology.SinceOf(slot))
         {
-            return new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch));
+            return new PeerReply.StaleEpoch(snapshot.Epoch);
         }
 
-        return !owns || snapshot.PositionOfSelf(slot) >= 0
-            ? null
-            : new ValueTask<PeerReply>(new PeerReply.Failed($"{snapshot.Self} does not own slot {slot}"));
+        return !owns || snapshot.Owns(slot) ? null : new PeerReply.Failed($"{snapshot.Self} does not own slot {slot}");
     }
 
     // The sender knows a later topology than this node: its request is judged by that topology, or not done.
@@ -201,45 +202,48 @@ internal sealed partial class PeerService(
                 : new PeerReply.Held(held.Container, held.Unknowing);
     }
 
+    [SkipLocalsInit]
     private PeerReply ReadValue(Key key)
     {
-        Span<byte> value = stackalloc byte[RequestBatch.SentValueBytesMax];
-        return !copies.Replica.TryReadLastValue(key, UnixTime.From(basis.Seams.Time.GetUtcNow()), value, out var length, out var digest)
+        Span<byte> record = stackalloc byte[RequestBatch.SentValueBytesMax];
+        var now = UnixTime.From(basis.Seams.Time.GetUtcNow());
+        return !copies.Replica.TryReadLastValue(StoreKey.Data(key), now, record, out var value, out var digest)
                 ? new PeerReply.Failed("the key has to be read in another way")
-            : length < 0 ? new PeerReply.HeldValue(digest, null)
-            : new PeerReply.HeldValue(digest, value[..length].ToArray());
+            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray())
+            : new PeerReply.HeldValue(digest, null);
     }
 
-    private ValueTask<PeerReply> ReadDigestAsync(PeerRequest.ReadDigest read, CancellationToken cancellationToken)
+    // Answers a question for the digest or the last write.
+    private ValueTask<PeerReply> ReadVersionsAsync(
+        ClusterSnapshot snapshot,
+        in PeerCall call,
+        PeerRequest.OfKey read,
+        CancellationToken cancellationToken
+    ) => TryReadVersions(snapshot, call, read) is { } reply ? new ValueTask<PeerReply>(reply) : ReadVersionsAsync(read, cancellationToken);
+
+    // Null if the record is not at hand.
+    private PeerReply? TryReadVersions(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.OfKey read)
     {
-        if (copies.Replica.TryReadDigest(read.Key, out var digest, out var unknowing))
-        {
-            return new ValueTask<PeerReply>(new PeerReply.HeldDigest(digest, unknowing));
-        }
-
-        var reading = copies.Replica.ReadAsync(read.Key, cancellationToken);
-        return reading.IsCompletedSuccessfully ? new ValueTask<PeerReply>(Digest(reading.Result)) : FinishAsync(reading);
-
-        static async ValueTask<PeerReply> FinishAsync(ValueTask<HeldContainer> reading) => Digest(await reading);
-
-        static PeerReply Digest(HeldContainer held) =>
-            held.Trouble == RecordTrouble.Unreadable
-                ? new PeerReply.Failed(HeldContainer.CannotBeRead)
-                : new PeerReply.HeldDigest(held.Container.Digest, held.Unknowing);
+        var place = StoreKey.Data(read.Key);
+        return Refusal(snapshot, call, place.Slot, owns: true)
+            ?? (
+                copies.Replica.TryReadDigest(place, out var digest, out var last, out var unknowing)
+                    ? Versions(read, digest, last, unknowing)
+                    : null
+            );
     }
 
-    private ValueTask<PeerReply> ReadLastAsync(PeerRequest.ReadLast read, CancellationToken cancellationToken)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> ReadVersionsAsync(PeerRequest.OfKey read, CancellationToken cancellationToken)
     {
-        var reading = copies.Replica.ReadWithoutValuesAsync(read.Key, cancellationToken);
-        return reading.IsCompletedSuccessfully ? new ValueTask<PeerReply>(Last(reading.Result)) : FinishAsync(reading);
-
-        static async ValueTask<PeerReply> FinishAsync(ValueTask<HeldContainer> reading) => Last(await reading);
-
-        static PeerReply Last(HeldContainer held) =>
-            held.Trouble == RecordTrouble.Unreadable
-                ? new PeerReply.Failed(HeldContainer.CannotBeRead)
-                : new PeerReply.LastWrite(held.Container.LastWrite?.Dot ?? default, held.Unknowing);
+        var held = await copies.Replica.ReadAsync(read.Key, cancellationToken);
+        return held.Trouble == RecordTrouble.Unreadable
+            ? new PeerReply.Failed(HeldContainer.CannotBeRead)
+            : Versions(read, held.Container.Digest, held.Container.LastWrite?.Dot ?? default, held.Unknowing);
     }
+
+    private static PeerReply Versions(PeerRequest.OfKey read, ulong digest, Dot last, bool unknowing) =>
+        read is PeerRequest.ReadLast ? new PeerReply.LastWrite(last, unknowing) : new PeerReply.HeldDigest(digest, unknowing);
 
     // Step 7 of a PUT (ARCHITECTURE.md): another owner merges it into its copy.
     private ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since) =>
@@ -293,7 +297,7 @@ internal sealed partial class PeerService(
 
         if (stored != StoreWrite.Done)
         {
-            return new PeerReply.Refused(stored, basis.Seams.Store.State.Problem ?? "its store did not write");
+            return NotWritten(stored);
         }
 
         var highest = local.Result.LastWrite;
@@ -304,6 +308,8 @@ internal sealed partial class PeerService(
             && !IsReplaced(write.Newest, local.Result);
         return isHigher ? new PeerReply.Stored(highest!.Dot.Time) : Stored;
     }
+
+    private PeerReply.Refused NotWritten(StoreWrite outcome) => new(outcome, basis.Seams.Store.State.Problem ?? "its store did not write");
 
     // A write that was replaced before it came here had been seen by then: it is the earlier one, and must not be brought above the other.
     private static bool IsReplaced(Dot write, Container now)

@@ -149,8 +149,11 @@ public sealed class ToystoreNode
             ? engine.BatchAfter(last)
             : null;
 
+    /// <summary>The store of this node's records; null unless the node runs.</summary>
+    internal IStore? Records => _node?.Engine?.Records;
+
     /// <summary>True if this node has a copy of a key, or does not know the owners yet.</summary>
-    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.PositionOfSelf(Slot.Of(key)) >= 0;
+    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.Owns(Slot.Of(key));
 
     // Before there is a topology, no owner can be asked.
     private IToystore Store =>

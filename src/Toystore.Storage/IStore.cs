@@ -73,6 +73,12 @@ public interface IStore : IAsyncDisposable
     }
 
     /// <summary>
+    /// Announces keys of <see cref="StoreArea.Data"/> that are about to be peeked at, so that the store can fetch their records into the
+    /// processor's cache all at the same time. Changes nothing, and reads no disk.
+    /// </summary>
+    void Prefetch(ReadOnlySpan<Key> keys) { }
+
+    /// <summary>
     /// Writes all of a batch or nothing of it (per slot). Batches of concurrent callers are joined into one synced write. A write cannot be
     /// taken back: cancelling only ends the wait. The arrays of the batch must not be changed afterwards.
     /// </summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Versions;
@@ -28,6 +29,44 @@ public static class RecordFormat
         level >= ClusterLevel.OfLargeRecords && LargeRecord.Suits(container)
             ? LargeRecord.Encode(key, container, flags)
             : Encode(key, container, flags);
+
+    /// <summary>Returns the record of a plain container with a small value.</summary>
+    internal static byte[] Encode(in StoreKey key, in PlainContainer container, ReadOnlySpan<byte> value)
+    {
+        var record = GC.AllocateUninitializedArray<byte>(RecordFrame.HeaderLength + ContainerCodec.SizeOf(container));
+        ContainerCodec.Write(container, value, record.AsSpan(RecordFrame.HeaderLength));
+        RecordFrame.Seal(key, Kind, (byte)RecordFlags.None, record);
+        return record;
+    }
+
+    /// <summary>Returns the bytes of the container in a small record, as other nodes are sent it.</summary>
+    internal static ReadOnlyMemory<byte> ContainerIn(ReadOnlyMemory<byte> record) => record[RecordFrame.HeaderLength..];
+
+    /// <summary>
+    /// Reads a record, or the head of a large one, as a plain container. Returns false if it is none, is damaged, or may lack something.
+    /// </summary>
+    internal static bool TryDecodePlain(in StoreKey key, ReadOnlySpan<byte> record, out PlainContainer container)
+    {
+        Unsafe.SkipInit(out container);
+        return TryOpen(key.Place, key.Key.Span, record, out var payload, out var flags)
+            && flags == RecordFlags.None
+            && PlainContainer.TryRead(record[payload], out container);
+    }
+
+    /// <summary>
+    /// Reads the dot of the last write, <c>default</c> if there is none, and the digest from the bytes of a record. Returns false for a
+    /// record that <see cref="TryDecodeWithoutValues"/> would not read.
+    /// </summary>
+    internal static bool TryReadLast(in StoreKey key, ReadOnlySpan<byte> record, out Dot last, out ulong digest, out RecordFlags flags)
+    {
+        var version = default(WalkedVersion);
+        digest = 0;
+        var isSound =
+            TryOpen(key.Place, key.Key.Span, record, out var payload, out flags)
+            && LastWriteOfBytes.TryRead(record[payload], out version, out digest);
+        last = version.Dot;
+        return isSound;
+    }
 
     /// <summary>
     /// Reads a record back; values are slices of <paramref name="record"/>. Returns false if the bytes are damaged, belong to another key,
@@ -72,11 +111,8 @@ public static class RecordFormat
     /// Computes the digest of a record's container (<see cref="Container.Digest"/>) from its bytes alone. Returns false for a record that
     /// <see cref="TryDecodeWithoutValues"/> would not read. Allocates nothing.
     /// </summary>
-    public static bool TryDigest(in StoreKey key, ReadOnlySpan<byte> record, out ulong digest, out RecordFlags flags)
-    {
-        digest = 0;
-        return TryOpen(key.Place, key.Key.Span, record, out var payload, out flags) && DigestOfBytes.TryRead(record[payload], out digest);
-    }
+    public static bool TryDigest(in StoreKey key, ReadOnlySpan<byte> record, out ulong digest, out RecordFlags flags) =>
+        TryReadLast(key, record, out _, out digest, out flags);
 
     /// <summary>
     /// Finds the value that a reader sees where the last write wins, in the bytes of a record; null if it sees none. Returns false for a

@@ -210,6 +210,15 @@ public sealed class RocksDbStore : IStore
     }
 
     /// <inheritdoc/>
+    public void Prefetch(ReadOnlySpan<Key> keys)
+    {
+        for (var index = 0; index < _shards.Length; index++)
+        {
+            _shards[index].Records.Prefetch(keys, new ShardShare(index, _shards.Length));
+        }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         // Step 5 of a PUT (ARCHITECTURE.md): a writer puts all that waits on the disk in one batch.

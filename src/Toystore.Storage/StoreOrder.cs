@@ -24,6 +24,15 @@ public static class StoreOrder
     }
 }
 
+/// <summary>The hash of keys for tables in memory. Its seed differs from process to process; never store or send it.</summary>
+internal static class SecretHash
+{
+    private static readonly long Seed = ((long)HashCode.Combine(1) << 32) | (uint)HashCode.Combine(2); // HashCode has a random seed
+
+    /// <summary>Returns the hash of a key.</summary>
+    public static int Of(ReadOnlySpan<byte> key) => (int)XxHash3.HashToUInt64(key, Seed);
+}
+
 /// <summary>
 /// The format of a store key on disk, in which bytewise order is the store's order and a slot is one range:
 /// <code>

@@ -54,6 +54,9 @@ public readonly record struct StoreKey(StoreArea Area, Slot Slot, Key Key)
 
     /// <summary>Returns the full key of a record with the node's own state.</summary>
     public static StoreKey System(string name) => new(StoreArea.System, default, name);
+
+    /// <summary>Returns a hash that differs from process to process, so that nobody can choose keys that collide.</summary>
+    public override int GetHashCode() => SecretHash.Of(Key.Span) ^ Target.GetHashCode();
 }
 
 /// <summary>The outcomes of a read.</summary>

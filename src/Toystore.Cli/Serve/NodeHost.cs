@@ -30,7 +30,9 @@ internal static class NodeHost
         var redis = (settings.ListenRedis ?? settings.Self.Redis) is { } door ? new Endpoint(door.Host, door.Port) : default(Endpoint?);
         try
         {
-            using var loops = OperatingSystem.IsLinux() ? new SocketLoops(ProcessorsOf(settings), TimeProvider.System) : null;
+            using var loops = OperatingSystem.IsLinux()
+                ? new SocketLoops(ProcessorsOf(settings), TimeProvider.System) { GatheringPort = redis?.Port }
+                : null;
             using var page = new MetricsPage(settings);
             using var export = OtlpExport.Begin(settings);
             await using var app = ToystoreServer.Build(

@@ -33,21 +33,22 @@ public static class Admissions
     /// <paramref name="newest"/>: the dot of the new write that arrives; default for a copy. <paramref name="isPresent"/>: true if the
     /// message carries the receiver's present stamp.
     /// </summary>
-    public static Admission Of(Container held, Container incoming, Dot newest, HybridTime mark, bool isPresent)
+    public static Admission Of(Container held, Container incoming, Dot newest, HybridTime mark, bool isPresent) =>
+        Of((VersionView)held, incoming, newest, mark, isPresent);
+
+    /// <summary>Decides on containers of either form.</summary>
+    internal static Admission Of(in VersionView held, in VersionView incoming, Dot newest, HybridTime mark, bool isPresent)
     {
         if (newest != default && newest.Time <= mark && !Knows(held, newest))
         {
             return Admission.TooLow;
         }
 
-        if (!isPresent)
+        for (var index = 0; !isPresent && index < incoming.LiveCount; index++)
         {
-            foreach (var sibling in incoming.Siblings)
+            if (incoming.LiveAt(index) is var dot && dot != newest && dot.Time <= mark && !Knows(held, dot))
             {
-                if (sibling.Dot != newest && sibling.Dot.Time <= mark && !Knows(held, sibling.Dot))
-                {
-                    return Admission.Stale;
-                }
+                return Admission.Stale;
             }
         }
 
@@ -55,16 +56,5 @@ public static class Admissions
     }
 
     // A dot below the floor is no proof that this member has seen it.
-    private static bool Knows(Container held, Dot dot)
-    {
-        foreach (var sibling in held.Siblings)
-        {
-            if (sibling.Dot == dot)
-            {
-                return true;
-            }
-        }
-
-        return dot.Time > held.Context.Floor && held.Context.Covers(dot);
-    }
+    private static bool Knows(in VersionView held, Dot dot) => held.Holds(dot) || (dot.Time > held.Floor && held.Covers(dot));
 }

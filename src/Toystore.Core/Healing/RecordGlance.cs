@@ -21,7 +21,7 @@ public ref struct RecordGlance : IContainerVisitor
 
     private RecordGlance(KeyHash key) => _key = key;
 
-    /// <summary>The hash of the record's versions, as in <see cref="VersionsHash.Of"/>.</summary>
+    /// <summary>The hash of the record's versions, as in <see cref="VersionsHash.Of(KeyHash, Container)"/>.</summary>
     public readonly VersionsHash Versions => VersionsHash.End(_hash, _versions);
 
     /// <summary>The highest reading that the record's context lists or covers.</summary>

@@ -87,6 +87,17 @@ public sealed class SlotTrees
         }
     }
 
+    /// <summary>
+    /// Reads what <see cref="Apply"/> needs of a slot. A short loop of this brings many trees into the processor's cache at the same time.
+    /// </summary>
+    internal void Touch(Slot slot)
+    {
+        if (_trees[slot.Index].Leaves is { } leaves)
+        {
+            _ = Volatile.Read(ref leaves[^1]);
+        }
+    }
+
     /// <summary>Empties a slot's tree, after all its records are gone; for the slot's writer only. A scan that has begun is void.</summary>
     public void Clear(Slot slot)
     {

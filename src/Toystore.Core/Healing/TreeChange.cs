@@ -41,5 +41,8 @@ public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Be
 
     private static UnixTime UntilOf(Container container) => container.LastWrite is { } last ? UntilOf(last.Kind, last.ExpiresAt) : default;
 
+    internal static UnixTime UntilOf(in PlainContainer container) =>
+        container.HasVersion ? UntilOf(container.Kind, container.ExpiresAt) : default;
+
     internal static UnixTime UntilOf(ValueKind kind, UnixTime? expiry) => kind == ValueKind.Tombstone ? default : expiry ?? ShownKeys.Never;
 }

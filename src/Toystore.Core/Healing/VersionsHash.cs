@@ -32,6 +32,10 @@ public readonly record struct VersionsHash(ulong Value)
         return End(hash, siblings.Length);
     }
 
+    /// <summary>Returns the hash of a plain container's version.</summary>
+    internal static VersionsHash Of(KeyHash key, in PlainContainer container) =>
+        container.HasVersion ? End(Next(Begin(key), container.Dot), 1) : default;
+
     /// <summary>
     /// Begins a hash that is computed dot by dot: call <see cref="Next"/> for every dot in order, then <see cref="End"/>.
     /// </summary>

@@ -25,6 +25,7 @@ public sealed class Ring
     private readonly MemberSlots _lost;
     private readonly ulong[] _owned; // for each member, the slots that it owns in any stage, as bits
     private readonly Dictionary<NodeId, int> _indexes;
+    private readonly int _evenCount; // of the owners of every slot, if none moves and all have as many; otherwise 0
 
     /// <summary>Builds the ring of a topology.</summary>
     public Ring(Topology topology)
@@ -102,6 +103,15 @@ public sealed class Ring
         }
 
         _starts[Slot.Count] = end;
+        _evenCount =
+            topology.Placements.Stages.ContainsAnyExcept(MoveStage.Settled) || _allCounts.ContainsAnyExcept(_allCounts[0])
+                ? 0
+                : _allCounts[0];
+        foreach (var since in topology.Placements.Tenures.Since)
+        {
+            LastChange = Math.Max(LastChange, since);
+        }
+
         (_held, _gained, _lost) = (held.Finish(), gained.Finish(), lost.Finish());
     }
 
@@ -109,6 +119,12 @@ public sealed class Ring
     public Topology Topology { get; }
 
     internal StandInOrder StandIns { get; }
+
+    /// <summary>The highest number that <see cref="Topology.SinceOf(Slot)"/> returns for any slot.</summary>
+    internal ulong LastChange { get; }
+
+    /// <summary>True if a slot does not move. Reads no table while no slot does.</summary>
+    internal bool IsSettled(Slot slot) => _evenCount > 0 || Topology.StageOf(slot) == MoveStage.Settled;
 
     /// <summary>
     /// Returns the old and the new owners of a slot, with all that requests need to know. Some ten nanoseconds, no allocation.
@@ -132,13 +148,15 @@ public sealed class Ring
     /// the new ones in stage 2. A removed member may be among them. Enough for reading; a write to a slot that moves needs
     /// <see cref="Placement"/>. A few nanoseconds, no allocation.
     /// </summary>
-    public ReadOnlySpan<NodeId> Owners(Slot slot) => _owners.AsSpan(_starts[slot.Index], _readableCounts[slot.Index]);
+    public ReadOnlySpan<NodeId> Owners(Slot slot) =>
+        _evenCount > 0 ? AllOwners(slot) : _owners.AsSpan(_starts[slot.Index], _readableCounts[slot.Index]);
 
     /// <summary>
     /// Returns all nodes that own a slot in any stage, each once, the readable ones first. They take its writes, and are its owners for
     /// floors. The same as <see cref="Owners"/> while the slot is settled.
     /// </summary>
-    public ReadOnlySpan<NodeId> AllOwners(Slot slot) => _owners.AsSpan(_starts[slot.Index], _allCounts[slot.Index]);
+    public ReadOnlySpan<NodeId> AllOwners(Slot slot) =>
+        _evenCount > 0 ? _owners.AsSpan(slot.Index * _evenCount, _evenCount) : _owners.AsSpan(_starts[slot.Index], _allCounts[slot.Index]);
 
     /// <summary>
     /// Returns the owners of a slot in any stage, then every other member in the order in which they stand in for an owner
@@ -156,7 +174,7 @@ public sealed class Ring
     /// Returns N, R and W for the owners that answer reads, by their number. While a slot moves, writes also need W of the other owners
     /// (<see cref="Placement"/>).
     /// </summary>
-    public Quorums QuorumsOf(Slot slot) => Topology.Quorums.ForOwners(_readableCounts[slot.Index]);
+    public Quorums QuorumsOf(Slot slot) => Topology.Quorums.ForOwners(_evenCount > 0 ? _evenCount : _readableCounts[slot.Index]);
 
     /// <summary>Returns the topology's entry for a node; null if it is no member.</summary>
     public Member? Member(NodeId node) => _indexes.TryGetValue(node, out var index) ? Topology.Members[index] : null;

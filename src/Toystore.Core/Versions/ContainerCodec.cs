@@ -36,20 +36,14 @@ public static partial class ContainerCodec
     private const byte HasContentEncoding = 8;
     private const byte HasAll = HasExpiry | HasContentType | HasRequestId | HasContentEncoding;
 
-    /// <summary>Returns the number of bytes that <see cref="Write"/> will write.</summary>
+    /// <summary>Returns the number of bytes of a container.</summary>
     public static int SizeOf(Container container)
     {
-        var size =
-            1L
-            + (container.Context.Floor.Value == 0 ? 0 : FloorBytes)
-            + VarintSize(container.Context.Entries.Length)
-            + ((long)ActorBytes * container.Context.Entries.Length)
-            + VarintSize(container.Siblings.Length);
+        VersionView view = container;
+        var size = (long)SizeOfContext(view);
         foreach (var sibling in container.Siblings)
         {
-            var actor = IndexOf(container.Context, sibling.Dot.Actor);
-            size += VarintSize(actor) + (actor == container.Context.Entries.Length ? ActorIdBytes : 0) + 8 + 1 + 1;
-            size += sibling.ExpiresAt is null ? 0 : 8;
+            size += SizeOfVersion(view, sibling.Dot, sibling.ExpiresAt);
             size += sibling.ContentType is { } type ? 1 + Encoding.UTF8.GetByteCount(type) : 0;
             size += sibling.RequestId is null ? 0 : 16;
             size += sibling.ContentEncoding is { } encoding ? 1 + encoding.Length : 0;
@@ -60,37 +54,42 @@ public static partial class ContainerCodec
         return (int)size;
     }
 
-    /// <summary>Writes a container, and returns the number of bytes. The span must have room for <see cref="SizeOf"/>.</summary>
+    /// <summary>Writes a container, and returns the number of bytes. The span needs room for <see cref="SizeOf(Container)"/>.</summary>
     public static int Write(Container container, Span<byte> to)
     {
-        var at = 0;
-        to[at++] = container.Context.Floor.Value == 0 ? WithoutFloor : WithFloor;
-        if (container.Context.Floor.Value != 0)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(to[at..], container.Context.Floor.Value);
-            at += FloorBytes;
-        }
-
-        at += WriteVarint(to[at..], container.Context.Entries.Length);
-        foreach (var entry in container.Context.Entries)
-        {
-            WriteActor(entry.Actor, to[at..]);
-            BinaryPrimitives.WriteUInt64LittleEndian(to[(at + ActorIdBytes)..], entry.Time.Value);
-            at += ActorBytes;
-        }
-
-        at += WriteVarint(to[at..], container.Siblings.Length);
+        VersionView view = container;
+        var at = WriteContext(view, to);
         foreach (var sibling in container.Siblings)
         {
-            at += WriteSibling(sibling, container.Context, to[at..]);
+            at += WriteSibling(sibling, view, to[at..]);
         }
 
         return at;
     }
 
+    /// <summary>Returns the number of bytes of a plain container that has a version.</summary>
+    internal static int SizeOf(in PlainContainer container)
+    {
+        var view = container.View;
+        return SizeOfContext(view)
+            + SizeOfVersion(view, container.Dot, container.ExpiresAt)
+            + VarintSize(container.ValueLength)
+            + container.ValueLength;
+    }
+
+    /// <summary>Writes a plain container that has a version, with the bytes of its value.</summary>
+    internal static void Write(in PlainContainer container, ReadOnlySpan<byte> value, Span<byte> to)
+    {
+        var view = container.View;
+        var at = WriteContext(view, to);
+        at += WriteVersion(view, container.Dot, container.Kind, container.ExpiresAt, has: 0, to[at..]);
+        at += WriteVarint(to[at..], value.Length);
+        value.CopyTo(to[at..]);
+    }
+
     /// <summary>
     /// Reads a container from the front of <paramref name="bytes"/>. Values are slices of them, not copies. False, with nothing consumed,
-    /// for bytes that <see cref="Write"/> would not produce.
+    /// for bytes that <see cref="Write(Container, Span{byte})"/> would not produce.
     /// </summary>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out Container container, out int consumed) =>
         TryReadAll(bytes.Span, bytes, out container, out consumed);
@@ -178,31 +177,72 @@ public static partial class ContainerCodec
     private static ActorId ReadActor(ReadOnlySpan<byte> from) =>
         new(new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(from)), BinaryPrimitives.ReadUInt64LittleEndian(from[8..]));
 
-    private static int WriteSibling(Sibling sibling, VersionVector context, Span<byte> to)
+    // The bytes before the first version.
+    private static int SizeOfContext(in VersionView view) =>
+        1
+        + (view.Floor.Value == 0 ? 0 : FloorBytes)
+        + VarintSize(view.Entries.Length)
+        + (ActorBytes * view.Entries.Length)
+        + VarintSize(view.LiveCount);
+
+    private static int WriteContext(in VersionView view, Span<byte> to)
     {
-        var actor = IndexOf(context, sibling.Dot.Actor);
-        var at = WriteVarint(to, actor);
-        if (actor == context.Entries.Length)
+        var at = 0;
+        to[at++] = view.Floor.Value == 0 ? WithoutFloor : WithFloor;
+        if (view.Floor.Value != 0)
         {
-            WriteActor(sibling.Dot.Actor, to[at..]);
+            BinaryPrimitives.WriteUInt64LittleEndian(to[at..], view.Floor.Value);
+            at += FloorBytes;
+        }
+
+        at += WriteVarint(to[at..], view.Entries.Length);
+        foreach (ref readonly var entry in view.Entries)
+        {
+            WriteActor(entry.Actor, to[at..]);
+            BinaryPrimitives.WriteUInt64LittleEndian(to[(at + ActorIdBytes)..], entry.Time.Value);
+            at += ActorBytes;
+        }
+
+        return at + WriteVarint(to[at..], view.LiveCount);
+    }
+
+    // The bytes of a version up to its expiry.
+    private static int SizeOfVersion(in VersionView view, in Dot dot, UnixTime? expiresAt)
+    {
+        var actor = IndexOf(view, dot.Actor);
+        return VarintSize(actor) + (actor == view.Entries.Length ? ActorIdBytes : 0) + 8 + 1 + 1 + (expiresAt is null ? 0 : 8);
+    }
+
+    private static int WriteVersion(in VersionView view, in Dot dot, ValueKind kind, UnixTime? expiresAt, int has, Span<byte> to)
+    {
+        var actor = IndexOf(view, dot.Actor);
+        var at = WriteVarint(to, actor);
+        if (actor == view.Entries.Length)
+        {
+            WriteActor(dot.Actor, to[at..]);
             at += ActorIdBytes;
         }
 
-        BinaryPrimitives.WriteUInt64LittleEndian(to[at..], sibling.Dot.Time.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(to[at..], dot.Time.Value);
         at += 8;
-        to[at++] = (byte)sibling.Kind;
-        to[at++] = (byte)(
-            (sibling.ExpiresAt is null ? 0 : HasExpiry)
-            | (sibling.ContentType is null ? 0 : HasContentType)
-            | (sibling.RequestId is null ? 0 : HasRequestId)
-            | (sibling.ContentEncoding is null ? 0 : HasContentEncoding)
-        );
-        if (sibling.ExpiresAt is { } expiry)
+        to[at++] = (byte)kind;
+        to[at++] = (byte)(has | (expiresAt is null ? 0 : HasExpiry));
+        if (expiresAt is { } expiry)
         {
             BinaryPrimitives.WriteInt64LittleEndian(to[at..], expiry.Milliseconds);
             at += 8;
         }
 
+        return at;
+    }
+
+    private static int WriteSibling(Sibling sibling, in VersionView view, Span<byte> to)
+    {
+        var has =
+            (sibling.ContentType is null ? 0 : HasContentType)
+            | (sibling.RequestId is null ? 0 : HasRequestId)
+            | (sibling.ContentEncoding is null ? 0 : HasContentEncoding);
+        var at = WriteVersion(view, sibling.Dot, sibling.Kind, sibling.ExpiresAt, has, to);
         if (sibling.ContentType is { } type)
         {
             var length = Encoding.UTF8.GetBytes(type, to[(at + 1)..]);
@@ -334,9 +374,9 @@ public static partial class ContainerCodec
         && !from.Slice(1, from[0]).ContainsAnyExceptInRange((byte)' ', (byte)'~');
 
     // Returns the number of entries if the context does not list the actor.
-    private static int IndexOf(VersionVector context, ActorId actor)
+    private static int IndexOf(in VersionView context, ActorId actor)
     {
-        var at = context.IndexOf(actor);
+        var at = VersionVector.IndexOf(context.Entries, actor);
         Invariant.Require(at >= 0 || context.Floor.Value != 0, "the context covers every live dot");
         return at >= 0 ? at : context.Entries.Length;
     }

@@ -67,10 +67,13 @@ public sealed class HybridClock
     /// Adopts every reading that a vector has above its floor, as <see cref="TryObserve(HybridTime, UnixTime)"/> does. False if any was too
     /// far ahead; the others are adopted all the same.
     /// </summary>
-    public bool TryObserve(VersionVector seen, UnixTime now)
+    public bool TryObserve(VersionVector seen, UnixTime now) => TryObserve(seen.Entries, now);
+
+    /// <summary>Adopts the readings of a vector's entries.</summary>
+    internal bool TryObserve(ReadOnlySpan<Dot> entries, UnixTime now)
     {
         var adopted = true;
-        foreach (var entry in seen.Entries)
+        foreach (var entry in entries)
         {
             adopted &= TryObserve(entry.Time, now);
         }

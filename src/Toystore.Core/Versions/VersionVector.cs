@@ -194,9 +194,11 @@ public readonly struct VersionVector : IEquatable<VersionVector>
         "{" + (Floor.Value == 0 ? "" : $"all to {Floor}{(Entries.IsEmpty ? "" : ", ")}") + string.Join(", ", _entries ?? []) + "}";
 
     /// <summary>Returns the position of the actor in <see cref="Entries"/>; negative if it has none.</summary>
-    internal int IndexOf(ActorId actor)
+    internal int IndexOf(ActorId actor) => IndexOf(Entries, actor);
+
+    /// <summary>Returns the position of an actor among entries that are sorted by actor; negative if it has none.</summary>
+    internal static int IndexOf(ReadOnlySpan<Dot> entries, ActorId actor)
     {
-        var entries = Entries;
         int low = 0,
             high = entries.Length - 1;
         while (high - low >= LinearMax)

@@ -7,6 +7,8 @@ namespace Toystore.Node.Cluster;
 /// <summary>An immutable snapshot of the cluster under one topology, as this node sees it.</summary>
 internal sealed record ClusterSnapshot(NodeId Self, Topology Topology, Ring Ring)
 {
+    private readonly ulong[] _owned = Ring.OwnedWords(Self).ToArray(); // 2 KiB, which stay in the processor's cache as the ring does not
+
     /// <summary>The epoch of the topology.</summary>
     public Epoch Epoch => Topology.Epoch;
 
@@ -32,6 +34,9 @@ internal sealed record ClusterSnapshot(NodeId Self, Topology Topology, Ring Ring
     /// </summary>
     public Epoch EpochOf(Slot slot, int level) =>
         level == ClusterLevel.First ? EpochOf(slot) : new(Epoch.Lineage, Math.Max(Topology.SinceOf(slot), Topology.Level.Since));
+
+    /// <summary>True if this node owns a slot in any stage of a move.</summary>
+    public bool Owns(Slot slot) => _owned.Length > 0 ? (_owned[slot.Index >> 6] & (1UL << slot.Index)) != 0 : PositionOfSelf(slot) >= 0;
 
     /// <summary>
     /// Returns this node's position among all owners of a slot (<see cref="Ring.AllOwners"/>), in which the owners that answer reads come

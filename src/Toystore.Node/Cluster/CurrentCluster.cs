@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Cluster;
@@ -34,10 +33,15 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
     public bool IsSince(Slot slot, ulong since) => since == 0 || _now.Topology.SinceOf(slot) == since;
 
     /// <summary>
-    /// True if this node may store a container: the cluster already uses its form, as far as this node knows. An older release could not
-    /// read a newer form from this disk.
+    /// Returns the number to check with <see cref="IsSince"/> for a request that began under a snapshot: 0 while that is in force.
     /// </summary>
-    public bool Takes(Container container) => container.Level <= _now.Topology.Level.Number;
+    public ulong SinceUnder(ClusterSnapshot begun, Slot slot) => ReferenceEquals(_now, begun) ? 0 : begun.Topology.SinceOf(slot);
+
+    /// <summary>
+    /// True if this node may store a container of a level: the cluster already uses its form, as far as this node knows. An older release
+    /// could not read a newer form from this disk.
+    /// </summary>
+    public bool Takes(int level) => level <= _now.Topology.Level.Number;
 
     /// <summary>Returns the task that a read of this slot has to wait for; null if the read may go to the store at once.</summary>
     public Task? SettlingOf(Slot slot) =>

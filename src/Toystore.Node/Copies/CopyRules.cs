@@ -24,33 +24,22 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     /// <summary>Merges a container that has arrived into a copy, or refuses it.</summary>
     public LocalWrite Merge(StoreKey place, Container held, Container incoming, in Arrival arrival)
     {
-        mint.Observe(incoming.Context);
-        if (Cluster?.Takes(incoming) == false || !IsCurrent(place, arrival.Since))
+        if (Admit(place, held, incoming, incoming.Level, arrival) is var refusal and not CopyRefusal.None)
         {
-            return LocalWrite.Refused(CopyRefusal.Overtaken);
-        }
-
-        if (!MayKeep(place))
-        {
-            return LocalWrite.Refused(CopyRefusal.Leaving, StoreWrite.Overloaded);
-        }
-
-        if (Marks?.Admit(place.Slot, held, incoming, arrival) is { } refusal and not CopyRefusal.None)
-        {
-            return LocalWrite.Refused(refusal);
-        }
-
-        if (arrival.IsNext && HasNewer(held, incoming.Context))
-        {
-            return LocalWrite.Refused(CopyRefusal.Changed);
-        }
-
-        if (place.Area == StoreArea.Data) // a hint has only what its owner missed, which need not be all that this node wrote
-        {
-            RequireIn(held, incoming.Context);
+            return Refused(refusal);
         }
 
         return LocalWrite.Kept(held.Merge(incoming));
+    }
+
+    /// <summary>
+    /// Merges a new write that has arrived into a plain copy, as <see cref="Merge"/> would. Returns false if it is refused, or does not
+    /// simply replace the copy's version.
+    /// </summary>
+    public bool TryMerge(in StoreKey place, ref PlainContainer held, in PlainContainer incoming, ClusterSnapshot begun)
+    {
+        var arrival = new Arrival(IsForeign: true, incoming.Dot, Stamp: 0) { Since = SinceUnder(begun, place) };
+        return Admit(place, held.View, incoming.View, ClusterLevel.First, arrival) == CopyRefusal.None && held.TryMerge(incoming);
     }
 
     /// <summary>
@@ -59,15 +48,9 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     /// </summary>
     public LocalWrite Apply(StoreKey place, Container held, in ClientWrite write)
     {
-        mint.BeginIn(place.Slot);
-        if (!IsCurrent(place, write.Since))
+        if (AdmitNew(place, write.Since) is var refusal and not CopyRefusal.None)
         {
-            return LocalWrite.Refused(CopyRefusal.Overtaken);
-        }
-
-        if (!MayKeep(place))
-        {
-            return LocalWrite.Refused(CopyRefusal.Leaving, StoreWrite.Overloaded);
+            return Refused(refusal);
         }
 
         RequireIn(held, write.Seen);
@@ -75,10 +58,77 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         return applied.Refusal == CopyRefusal.None && write.Permit?.TryBegin() == false ? LocalWrite.Refused(CopyRefusal.TooLate) : applied;
     }
 
-    private bool IsCurrent(StoreKey place, ulong since) => Cluster?.IsSince(place.Slot, since) != false;
+    /// <summary>
+    /// Puts a client's write on top of a plain copy, as <see cref="Apply"/> would a last write. Returns false if it is refused, or leaves
+    /// a context that is too long.
+    /// </summary>
+    public bool TryApply(in StoreKey place, ref PlainContainer held, in PlainWrite write, ClusterSnapshot begun, UnixTime now)
+    {
+        if (AdmitNew(place, SinceUnder(begun, place)) != CopyRefusal.None)
+        {
+            return false;
+        }
+
+        RequireIn(held.View, write.Last);
+        if (!held.TryCover(write.Last) || !held.HasRoom)
+        {
+            return false;
+        }
+
+        held.Put(mint.MintAbove(held.View, now), write.Value.Length, write.ExpiresAt);
+        return true;
+    }
+
+    private static LocalWrite Refused(CopyRefusal refusal) =>
+        LocalWrite.Refused(refusal, refusal == CopyRefusal.Leaving ? StoreWrite.Overloaded : StoreWrite.Failed);
+
+    // The rules for every write that gets its dot here.
+    private CopyRefusal AdmitNew(in StoreKey place, ulong since)
+    {
+        mint.BeginIn(place.Slot);
+        return !IsCurrent(place, since) ? CopyRefusal.Overtaken
+            : !MayKeep(place) ? CopyRefusal.Leaving
+            : CopyRefusal.None;
+    }
+
+    // The rules for every container that arrives.
+    private CopyRefusal Admit(in StoreKey place, in VersionView held, in VersionView incoming, int level, in Arrival arrival)
+    {
+        mint.Observe(incoming);
+        if (Cluster?.Takes(level) == false || !IsCurrent(place, arrival.Since))
+        {
+            return CopyRefusal.Overtaken;
+        }
+
+        if (!MayKeep(place))
+        {
+            return CopyRefusal.Leaving;
+        }
+
+        if (Marks?.Admit(place.Slot, held, incoming, arrival) is { } refusal and not CopyRefusal.None)
+        {
+            return refusal;
+        }
+
+        if (arrival.IsNext && HasNewer(held, incoming))
+        {
+            return CopyRefusal.Changed;
+        }
+
+        if (place.Area == StoreArea.Data) // a hint has only what its owner missed, which need not be all that this node wrote
+        {
+            RequireIn(held, incoming);
+        }
+
+        return CopyRefusal.None;
+    }
+
+    private ulong SinceUnder(ClusterSnapshot begun, in StoreKey place) => Cluster?.SinceUnder(begun, place.Slot) ?? 0;
+
+    private bool IsCurrent(in StoreKey place, ulong since) => Cluster?.IsSince(place.Slot, since) != false;
 
     // A member that has emptied its disk on its way out keeps nothing for others any more.
-    private bool MayKeep(StoreKey place) => place.Area == StoreArea.Data || Cluster is null or { Now.StandsIn: true };
+    private bool MayKeep(in StoreKey place) => place.Area == StoreArea.Data || Cluster is null or { Now.StandsIn: true };
 
     private LocalWrite PutOn(Container current, in ClientWrite write)
     {
@@ -98,7 +148,10 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             return LocalWrite.Refused(CopyRefusal.Changed);
         }
 
-        if (write.Replaces != default && (!Holds(current, write.Replaces) || (!write.IsLastWrite && CoversOthers(current, write))))
+        if (
+            write.Replaces != default
+            && (!((VersionView)current).Holds(write.Replaces) || (!write.IsLastWrite && CoversOthers(current, write)))
+        )
         {
             return LocalWrite.Refused(CopyRefusal.Superseded);
         }
@@ -111,7 +164,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         {
             // The new write replaces that dot, however far ahead the clock is that it comes from.
             seen = seen.With(write.Last);
-            RequireIn(current, seen);
+            RequireIn(current, write.Last);
         }
 
         if (!limits.Admit(current, seen, write.Value?.Bytes.Length ?? 0, out var siblings))
@@ -125,9 +178,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         }
 
         mint.Observe(current.Context);
-        mint.Observe(seen);
         mint.Observe(write.Above);
-        var dot = mint.Mint();
+        var dot = mint.MintAbove(seen, mint.Now);
         var sibling = write.Value is { } value
             ? new Sibling(dot, value.Bytes, value.ContentType, value.ExpiresAt is { } at ? UnixTime.From(at) : null, write.RequestId)
             {
@@ -139,34 +191,23 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
     // Switches to another actor if `seen` has dots of this node that `current` lacks. The next dot of an actor covers all its earlier ones
     // for the key. So if others know a dot that is lost here, the next one must be another actor's, or it would erase theirs.
-    private void RequireIn(Container current, VersionVector seen)
+    private void RequireIn(in VersionView current, in VersionView seen)
     {
         var actor = mint.Actor;
-        if (seen[actor] > seen.Floor && seen[actor] > current.Context[actor])
+        if (seen[actor] > seen.Floor && seen[actor] > current[actor])
         {
             mint.Abandon(actor, "another node holds a write of ours that this node does not: its disk was rolled back, or lost it");
         }
     }
 
-    private static bool Holds(Container container, Dot dot)
-    {
-        foreach (var sibling in container.Siblings)
-        {
-            if (sibling.Dot == dot)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private void RequireIn(in VersionView current, in Dot seen) => RequireIn(current, new VersionView(default, new(in seen), default));
 
     // True if a copy holds a value that `read` has not seen, other than that of `ownFirstTry`.
-    private static bool HasNewer(Container container, VersionVector read, Dot ownFirstTry = default)
+    private static bool HasNewer(in VersionView copy, in VersionView read, Dot ownFirstTry = default)
     {
-        foreach (var sibling in container.Siblings)
+        for (var index = 0; index < copy.LiveCount; index++)
         {
-            if (!read.Covers(sibling.Dot) && sibling.Dot != ownFirstTry)
+            if (copy.LiveAt(index) is var dot && !read.Covers(dot) && dot != ownFirstTry)
             {
                 return true;
             }

@@ -13,7 +13,7 @@ namespace Toystore.Node.Copies;
 /// </summary>
 /// <typeparam name="THeld">The content of a copy.</typeparam>
 /// <typeparam name="TTrace">The follow-up work of a write, to be done once the write has ended.</typeparam>
-internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, CopyRules rules)
+internal abstract class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, CopyRules rules)
     where THeld : struct, IHeldCopy
     where TTrace : struct
 {
@@ -115,8 +115,9 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return Finish(turn, number, storing.IsCompletedSuccessfully ? storing.Result : await OutcomeOfAsync(storing), newest, trace);
     }
 
+    /// <summary>Waits for a write. It counts as failed if the store is closed meanwhile.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private static async ValueTask<StoreWrite> OutcomeOfAsync(ValueTask<StoreWrite> storing)
+    protected static async ValueTask<StoreWrite> OutcomeOfAsync(ValueTask<StoreWrite> storing)
     {
         try
         {
@@ -128,13 +129,10 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         }
     }
 
-    private StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
+    /// <summary>Does what follows a write that has ended (see <see cref="FinishAsync"/>), and returns its outcome.</summary>
+    protected StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
     {
-        if (!_hasBeenWritable && written == StoreWrite.Done)
-        {
-            _hasBeenWritable = true;
-        }
-
+        NoteOutcome(written);
         if (written != StoreWrite.Done && newest != default)
         {
             // A dot that was sent but is not here must never be followed by another of the same actor. So the actor changes before anybody
@@ -148,6 +146,15 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return IsRefusal(written) && !isLast ? StoreWrite.Failed : written;
     }
 
+    /// <summary>Notes that the store takes writes, if one has succeeded.</summary>
+    protected void NoteOutcome(StoreWrite written)
+    {
+        if (!_hasBeenWritable && written == StoreWrite.Done)
+        {
+            _hasBeenWritable = true;
+        }
+    }
+
     /// <summary>True if a copy that stays the same is on the disk already, as durably as requested.</summary>
     protected bool IsOnDisk(in THeld held, in THeld next, Durability durability) =>
         IsSame(held, next) && Vouches() && (durability == Durability.Os || !_anyOsWrites);
@@ -155,7 +162,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// <summary>Notes that not all writes are synced, if one with this durability is about to begin.</summary>
     protected void NoteUnsynced(Durability durability)
     {
-        if (durability == Durability.Os) // not `|=`: another thread may have set it between reading and writing
+        if (durability == Durability.Os && !_anyOsWrites) // not `|=`: another thread may have set it between reading and writing
         {
             _anyOsWrites = true;
         }
@@ -286,7 +293,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return changed;
     }
 
-    private ValueTask<StoreWrite> Write(StoreBatch batch, Durability durability)
+    /// <summary>Hands a batch to the store. It fails if the node has stopped.</summary>
+    protected ValueTask<StoreWrite> Write(StoreBatch batch, Durability durability)
     {
         try
         {
@@ -307,7 +315,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return _hasBeenWritable && writable is (StoreWrite.Done or StoreWrite.Full);
     }
 
-    private static bool IsRefusal(StoreWrite written) => written is StoreWrite.Full or StoreWrite.ReadOnly or StoreWrite.Overloaded;
+    /// <summary>True if the store has written nothing.</summary>
+    protected static bool IsRefusal(StoreWrite written) => written is StoreWrite.Full or StoreWrite.ReadOnly or StoreWrite.Overloaded;
 }
 
 /// <summary>The content of a copy, as far as it matters to every change.</summary>

@@ -50,7 +50,7 @@ internal sealed class DotMint
     {
         get
         {
-            var wall = HybridTime.At(UnixTime.From(_time.GetUtcNow()));
+            var wall = HybridTime.At(Now);
             lock (_lock)
             {
                 return wall > _clock.Last ? wall : _clock.Last;
@@ -58,10 +58,16 @@ internal sealed class DotMint
         }
     }
 
-    /// <summary>Mints a dot later than all that were minted or observed here.</summary>
-    public Dot Mint()
+    /// <summary>The time by the wall clock.</summary>
+    public UnixTime Now => UnixTime.From(_time.GetUtcNow());
+
+    /// <summary>
+    /// Mints a dot later than all that were minted or observed here, after it has observed <paramref name="seen"/>.
+    /// <paramref name="now"/>: see <see cref="Now"/>; the writes of a batch share it.
+    /// </summary>
+    public Dot MintAbove(in VersionView seen, UnixTime now)
     {
-        var now = UnixTime.From(_time.GetUtcNow());
+        Observe(seen);
         lock (_lock)
         {
             return _clock.Mint(now);
@@ -69,9 +75,9 @@ internal sealed class DotMint
     }
 
     /// <summary>Advances the clock past the dots that others have seen. A dot too far ahead is ignored, and logged.</summary>
-    public void Observe(VersionVector seen)
+    public void Observe(in VersionView seen)
     {
-        if (VersionVector.UpTo(_clock.Last).Covers(seen))
+        if (seen.Listed <= _clock.Last)
         {
             return;
         }
@@ -79,7 +85,7 @@ internal sealed class DotMint
         lock (_lock)
         {
             _clock.Raise(seen.Floor);
-            if (_clock.TryObserve(seen, UnixTime.From(_time.GetUtcNow())) || _time.GetElapsedTime(_complainedAt) < BetweenComplaints)
+            if (_clock.TryObserve(seen.Entries, Now) || _time.GetElapsedTime(_complainedAt) < BetweenComplaints)
             {
                 return;
             }
@@ -87,7 +93,7 @@ internal sealed class DotMint
             _complainedAt = _time.GetTimestamp();
         }
 
-        Log.ReadingFarAhead(_logger, seen.Highest);
+        Log.ReadingFarAhead(_logger, seen.Entries.ToArray().Max());
     }
 
     /// <summary>Advances the clock past a reading made elsewhere, unless that is too far ahead.</summary>
@@ -100,7 +106,7 @@ internal sealed class DotMint
 
         lock (_lock)
         {
-            _clock.TryObserve(reading, UnixTime.From(_time.GetUtcNow()));
+            _clock.TryObserve(reading, Now);
         }
     }
 

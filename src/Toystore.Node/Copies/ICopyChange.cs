@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Storage;
 
@@ -76,6 +77,15 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, bo
     bool ICopyChange.Replaces(Container held) => true;
 
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
+}
+
+/// <summary>A write of a batch, as its coordinator applies it: a value without a content type that replaces all others.</summary>
+/// <param name="Value">The bytes of the value, which are copied when the write joins its group.</param>
+/// <param name="ExpiresAt">The expiry of the value; null for never.</param>
+internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresAt)
+{
+    /// <inheritdoc cref="ClientWrite.Last"/>
+    public Dot Last { get; set; }
 }
 
 /// <summary>

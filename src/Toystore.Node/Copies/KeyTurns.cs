@@ -19,7 +19,7 @@ internal sealed class KeyTurns<THeld>
 
     // Guards the dictionary, the pool, and every turn's queue and counts.
     private readonly Lock _lock = new();
-    private readonly Dictionary<StoreKey, Turn> _turns = [];
+    private readonly Dictionary<Name, Turn> _turns = [];
     private readonly Stack<Turn> _pool = new();
     private Bar? _bar;
 
@@ -38,7 +38,7 @@ internal sealed class KeyTurns<THeld>
     /// <summary>The turn of one key, and the writes of the key that are under way.</summary>
     internal sealed class Turn
     {
-        internal StoreKey Place;
+        internal Name Name;
         internal bool Taken;
         internal bool HasRotted;
         internal int WritesUnderway;
@@ -47,6 +47,22 @@ internal sealed class KeyTurns<THeld>
         internal long LastFailed;
         internal Queue<TaskCompletionSource<Turn>>? Waiting;
         internal THeld? Latest;
+
+        // For the group that holds the turn: the number of its last write of the key. It is stale at any other time.
+        internal int InGroup;
+    }
+
+    /// <summary>The place of a copy with its hash, so that a turn is removed without hashing its key again.</summary>
+    internal readonly struct Name(in StoreKey place) : IEquatable<Name>
+    {
+        public readonly StoreKey Place = place;
+        private readonly int _hash = place.GetHashCode();
+
+        public bool Equals(Name other) => Place == other.Place;
+
+        public override bool Equals(object? obj) => obj is Name other && Equals(other);
+
+        public override int GetHashCode() => _hash;
     }
 
     /// <summary>Waits for the key's turn. End it with <see cref="Leave"/>.</summary>
@@ -74,9 +90,9 @@ internal sealed class KeyTurns<THeld>
 
     /// <summary>
     /// Takes the key's turn if that needs no waiting. <paramref name="latest"/>: see <see cref="Latest"/>. End the turn with
-    /// <see cref="Leave"/>.
+    /// <see cref="Leave"/>. If it is taken, <paramref name="turn"/> is set all the same, so that its holder can recognize it.
     /// </summary>
-    public bool TryEnter(StoreKey place, [NotNullWhen(true)] out Turn? turn, out THeld? latest)
+    public bool TryEnter(in StoreKey place, [NotNullWhen(true)] out Turn? turn, out THeld? latest)
     {
         (turn, latest) = (null, null);
         lock (_lock)
@@ -86,14 +102,13 @@ internal sealed class KeyTurns<THeld>
                 return false;
             }
 
-            var found = TurnOf(place);
-            if (found.Taken)
+            turn = TurnOf(place);
+            if (turn.Taken)
             {
                 return false;
             }
 
-            found.Taken = true;
-            (turn, latest) = (found, found.Latest);
+            (turn.Taken, latest) = (true, turn.Latest);
             return true;
         }
     }
@@ -121,7 +136,7 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
-            _turns.GetValueOrDefault(place)?.HasRotted = true;
+            _turns.GetValueOrDefault(new Name(place))?.HasRotted = true;
         }
     }
 
@@ -165,15 +180,22 @@ internal sealed class KeyTurns<THeld>
             }
 
             var number = turn.Writes;
-            if (turn.Waiting is { Count: > 0 } waiting)
-            {
-                waiting.Dequeue().SetResult(turn);
-                return number;
-            }
-
-            turn.Taken = false;
-            ForgetIfIdle(turn);
+            Pass(turn);
             return number;
+        }
+    }
+
+    /// <summary>
+    /// Ends a turn in which a write has begun and succeeded, while no other write of the key was under way. Returns true if it counts as
+    /// one that follows a failure (<see cref="NoteRotted"/>).
+    /// </summary>
+    public bool LeaveWritten(Turn turn)
+    {
+        lock (_lock)
+        {
+            (var hasRotted, turn.HasRotted) = (turn.HasRotted, false);
+            Pass(turn);
+            return hasRotted;
         }
     }
 
@@ -233,18 +255,32 @@ internal sealed class KeyTurns<THeld>
         return true;
     }
 
-    private Bar? BarOver(StoreKey place) => _bar is { } bar && bar.Covers(place) ? bar : null;
+    private Bar? BarOver(in StoreKey place) => _bar is { } bar && bar.Covers(place) ? bar : null;
 
-    private Turn TurnOf(StoreKey place)
+    private Turn TurnOf(in StoreKey place)
     {
-        ref var turn = ref CollectionsMarshal.GetValueRefOrAddDefault(_turns, place, out _);
+        var name = new Name(place);
+        ref var turn = ref CollectionsMarshal.GetValueRefOrAddDefault(_turns, name, out _);
         if (turn is null)
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
-            turn.Place = place;
+            turn.Name = name;
         }
 
         return turn;
+    }
+
+    // Gives a turn to the next change that waits for it, if there is one.
+    private void Pass(Turn turn)
+    {
+        if (turn.Waiting is { Count: > 0 } waiting)
+        {
+            waiting.Dequeue().SetResult(turn);
+            return;
+        }
+
+        turn.Taken = false;
+        ForgetIfIdle(turn);
     }
 
     private static async Task UntilClearAsync(TaskCompletionSource clear, CancellationToken cancellationToken)
@@ -264,11 +300,13 @@ internal sealed class KeyTurns<THeld>
 
     private void LookAtBar()
     {
-        if (_bar is { } bar && !_turns.Keys.Any(bar.Covers))
+        if (_bar is { } bar && !IsAnyUnder(bar))
         {
             bar.Clear.TrySetResult();
         }
     }
+
+    private bool IsAnyUnder(Bar bar) => _turns.Keys.Any(name => bar.Covers(name.Place));
 
     private sealed record Bar(Func<StoreKey, bool> Covers)
     {
@@ -285,9 +323,9 @@ internal sealed class KeyTurns<THeld>
         }
 
         (turn.FirstFailed, turn.LastFailed) = (0, 0);
-        _turns.Remove(turn.Place);
+        _turns.Remove(turn.Name);
         LookAtBar();
-        (turn.Place, turn.HasRotted) = (default, false);
+        (turn.Name, turn.HasRotted) = (default, false);
         if (_pool.Count < PooledMax)
         {
             _pool.Push(turn);

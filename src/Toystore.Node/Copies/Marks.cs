@@ -168,7 +168,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// Decides whether to accept a container that has arrived, given what this node holds. Call it between <see cref="Enter"/> and
     /// <see cref="Leave"/>.
     /// </summary>
-    public CopyRefusal Admit(Slot slot, Container held, Container incoming, in Arrival arrival)
+    public CopyRefusal Admit(Slot slot, in VersionView held, in VersionView incoming, in Arrival arrival)
     {
         var isCurrent = arrival.Stamp == StampOf(slot);
         if (arrival.Completes && !isCurrent)

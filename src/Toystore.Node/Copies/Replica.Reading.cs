@@ -40,15 +40,14 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Computes the digest of what <see cref="ReadAsync"/> would return from the bytes of the record, without creating a container.
-    /// <paramref name="unknowing"/>: true if this node may once have known more. Returns false if that is not possible; the caller then has
-    /// to use <see cref="ReadAsync"/>.
+    /// Reads the digest and the dot of the last write of what <see cref="ReadAsync"/> would return from the bytes of the record, without
+    /// creating a container. <paramref name="unknowing"/>: true if this node may once have known more. Returns false if that is not
+    /// possible; the caller then has to use <see cref="ReadAsync"/>.
     /// </summary>
     [SkipLocalsInit]
-    public bool TryReadDigest(Key key, out ulong digest, out bool unknowing)
+    public bool TryReadDigest(in StoreKey place, out ulong digest, out Dot last, out bool unknowing)
     {
-        (digest, unknowing) = (0, true);
-        var place = StoreKey.Data(key);
+        (digest, last, unknowing) = (0, default, true);
         if (!floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null)
         {
             return false;
@@ -63,7 +62,7 @@ internal sealed partial class Replica
         }
 
         var flags = RecordFlags.None;
-        if (length > 0 && !RecordFormat.TryDigest(place, record[..length], out digest, out flags))
+        if (length > 0 && !RecordFormat.TryReadLast(place, record[..length], out last, out digest, out flags))
         {
             return false;
         }
@@ -73,15 +72,13 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Copies the value that a reader sees where the last write wins. <paramref name="length"/>: the length of the value, -1 if there is
-    /// none. <paramref name="digest"/>: see <see cref="TryReadDigest"/>. Returns false if the disk has to be read, if
-    /// <paramref name="into"/> is too small, or if this node may once have known more; the caller then has to use
-    /// <see cref="ReadAsync"/>.
+    /// Copies a record to the caller's buffer. <paramref name="value"/>: the place in it of the value that a reader sees where the last
+    /// write wins; null if there is none. Returns false if the disk has to be read, if <paramref name="into"/> is too small, or if this
+    /// node may once have known more; the caller then has to use <see cref="ReadAsync"/>.
     /// </summary>
-    public bool TryReadLastValue(Key key, UnixTime now, Span<byte> into, out int length, out ulong digest)
+    public bool TryReadLastValue(in StoreKey place, UnixTime now, Span<byte> into, out Range? value, out ulong digest)
     {
-        (length, digest) = (-1, 0);
-        var place = StoreKey.Data(key);
+        (value, digest) = (null, 0);
         if (!floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null || Known?.Knows(place.Slot) == false)
         {
             return false;
@@ -98,21 +95,7 @@ internal sealed partial class Replica
             return !isFloorLost;
         }
 
-        if (
-            !RecordFormat.TryReadLastValue(place, into[..bytes], now, out var value, out digest, out var flags)
-            || flags != RecordFlags.None
-        )
-        {
-            return false;
-        }
-
-        if (value is { } range)
-        {
-            into[range].CopyTo(into);
-            length = into[range].Length;
-        }
-
-        return true;
+        return RecordFormat.TryReadLastValue(place, into[..bytes], now, out value, out digest, out var flags) && flags == RecordFlags.None;
     }
 
     /// <summary>Reads a key as <see cref="ReadAsync"/> does, but the values may come without their bytes.</summary>
@@ -169,7 +152,7 @@ internal sealed partial class Replica
     protected override bool TryReadToReplace(StoreKey place, int bytes, out HeldContainer held)
     {
         held = default;
-        if ((bytes > PeekBytesMax && Store.Level < ClusterLevel.OfLargeRecords) || !floors.IsLoaded || Spans.Current is not null)
+        if (!MayPeekToReplace(bytes))
         {
             return false;
         }
@@ -191,6 +174,37 @@ internal sealed partial class Replica
         held = Under(floor, container, flags);
         return isWhole;
     }
+
+    // Reads a copy as TryReadToReplace does, if it is plain and this node knows all of it.
+    private bool TryReadPlain(in StoreKey place, int bytes, Span<byte> buffer, out PlainContainer held)
+    {
+        Unsafe.SkipInit(out held);
+        if (!MayPeekToReplace(bytes))
+        {
+            return false;
+        }
+
+        var floor = FloorOf(place.Slot);
+        if (!Store.TryPeek(place, buffer, out var length) || (length == 0 && floor.IsLost))
+        {
+            return false;
+        }
+
+        if (length == 0)
+        {
+            held = default;
+        }
+        else if (!RecordFormat.TryDecodePlain(place, buffer[..length], out held))
+        {
+            return false;
+        }
+
+        held.Under(floor.Time);
+        return true;
+    }
+
+    private bool MayPeekToReplace(int bytes) =>
+        (bytes <= PeekBytesMax || Store.Level >= ClusterLevel.OfLargeRecords) && floors.IsLoaded && Spans.Current is null;
 
     /// <inheritdoc/>
     protected override async ValueTask<HeldContainer> ReadToChangeAsync(StoreKey place)

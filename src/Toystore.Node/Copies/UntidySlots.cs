@@ -97,6 +97,21 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         bool IsSweptAt(HybridTime floor) => known.Swept(floor.Physical, wins).Siblings.Length < container.Siblings.Length;
     }
 
+    /// <summary>Returns the lowest floor under which a part of a plain container with a value may be swept; null for none.</summary>
+    public static HybridTime? SweepableAt(in PlainContainer container)
+    {
+        var view = container.View;
+        foreach (ref readonly var entry in view.Entries)
+        {
+            if (entry.Actor != container.Dot.Actor)
+            {
+                return view.Listed;
+            }
+        }
+
+        return container.ExpiresAt is { } expiry ? new HybridTime(Math.Max(HybridTime.At(expiry).Value, view.Listed.Value)) : null;
+    }
+
     /// <summary>Notes that a part of a record may be swept once the floor has reached <paramref name="at"/>.</summary>
     public void Note(Slot slot, KeyHash key, HybridTime at) => Note(slot, PartOf(key), at);
 

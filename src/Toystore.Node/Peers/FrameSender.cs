@@ -28,6 +28,9 @@ internal enum Queued : byte
 /// </summary>
 internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
 {
+    // A batch of this size does not wait for the end of the loop's round: the peer can work on it while the next one is made here.
+    private const int EagerBytesMin = 2 << 10;
+
     // Goes to peers of releases before content encodings in the place of what they cannot read.
     private static readonly PeerReply TooNew = new PeerReply.Failed(
         "The answer has a form that this release cannot read: upgrade Toystore on this node."
@@ -42,6 +45,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     private bool _isSending;
     private bool _closed;
     private Exception? _failure;
+    private PeerWire? _inRounds; // the connection, if a loop serves it
 
     /// <summary>
     /// The protocol version spoken with the peer, set before the first frame after the handshake. Messages are encoded in this version.
@@ -110,7 +114,11 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
             }
         }
 
-        if (wake)
+        if (request is PeerRequest.Many && sizeBound >= EagerBytesMin && _inRounds is { } wire)
+        {
+            FlushHere(wire);
+        }
+        else if (wake)
         {
             _work.Set();
         }
@@ -179,7 +187,11 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     }
 
     /// <summary>Sends frames until the sender is closed. Throws if the connection fails.</summary>
-    public Task RunAsync(PeerWire to) => to.Loop is { } loop ? Detached.Start(() => SendAllAsync(to), loop) : SendAllAsync(to);
+    public Task RunAsync(PeerWire to)
+    {
+        _inRounds = to.Loop is null ? null : to;
+        return to.Loop is { } loop ? Detached.Start(() => SendAllAsync(to), loop) : SendAllAsync(to);
+    }
 
     private async Task SendAllAsync(PeerWire to)
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -12,7 +13,7 @@ namespace Toystore.Node.Requests;
 /// Requests about many keys to other nodes; those to one node travel together. For one batch only, since late answers come after its end.
 /// One waiter at a time.
 /// </summary>
-internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Gathering
+internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluster, int expected = 0) : Gathering
 {
     private const long MessageBytesMax = FrameFormat.BulkBytesMin - 1024; // larger ones would travel on another lane, and be overtaken
 
@@ -31,17 +32,17 @@ internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Ga
     public bool AreOver => Volatile.Read(ref _underway) == 0;
 
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
-    public Call this[int number] => _calls[number];
+    public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
     /// <summary>Adds a request, which <see cref="Send"/> sends. Returns its number.</summary>
-    public int Add(NodeId to, Epoch epoch, PeerRequest request)
+    public int Add(NodeId to, Slot slot, PeerRequest request)
     {
-        if (!_receivers.Contains(to))
+        if (!Receivers.Contains(to))
         {
             _receivers.Add(to);
         }
 
-        _calls.Add(new Call(to, epoch, request));
+        _calls.Add(new Call(to, slot, request));
         return _calls.Count - 1;
     }
 
@@ -50,10 +51,10 @@ internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Ga
     {
         for (var number = 0; number < _calls.Count; number++)
         {
-            if (!_calls[number].IsSent)
+            if (!this[number].IsSent)
             {
                 Interlocked.Increment(ref _underway);
-                _ = SendAsync(Together(number), deadline);
+                _ = SendAsync(number, deadline);
             }
         }
     }
@@ -93,54 +94,64 @@ internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Ga
         SignalElsewhere();
     }
 
-    // Returns the numbers of the requests that travel with the first one.
-    private int[] Together(int first)
+    // Returns the requests that travel with the first one, which are the next ones to the same node, and the epoch that they need.
+    private PeerRequest[] Together(int first, out Epoch epoch)
     {
-        var calls = CollectionsMarshal.AsSpan(_calls);
-        var (numbers, bytes) = (new List<int>(_calls.Count - first), 0L);
-        for (var number = first; number < calls.Length; number++)
+        var calls = CollectionsMarshal.AsSpan(_calls)[first..];
+        var (to, count, bytes) = (calls[0].To, 0, 0L);
+        foreach (ref var call in calls)
         {
-            ref var call = ref calls[number];
-            if (call.IsSent || call.To != calls[first].To)
+            if (call.To == to)
             {
-                continue;
-            }
+                bytes += call.Request.SizeBound;
+                if (bytes > MessageBytesMax && count > 0)
+                {
+                    break; // requests to one node arrive in their order
+                }
 
-            bytes += call.Request.SizeBound;
-            if (bytes > MessageBytesMax && number > first)
-            {
-                break; // requests to one node arrive in their order
+                count++;
             }
-
-            call.IsSent = true;
-            numbers.Add(number);
         }
 
-        return [.. numbers];
+        var (requests, since) = (new PeerRequest[count], 0UL);
+        for (int number = 0, taken = 0; taken < count; number++)
+        {
+            if (calls[number].To == to)
+            {
+                (requests[taken++], calls[number].IsSent) = (calls[number].Request, true);
+                since = since < cluster.Ring.LastChange ? Math.Max(since, cluster.Topology.SinceOf(calls[number].Slot)) : since;
+            }
+        }
+
+        epoch = cluster.Epoch with { Number = since };
+        return requests;
     }
 
-    private async Unawaited SendAsync(int[] numbers, Deadline deadline)
+    // Gives each request of a message its answer.
+    private void Distribute(int first, int count, PeerReply reply)
     {
-        var (to, epoch) = (_calls[numbers[0]].To, _calls[numbers[0]].Epoch);
-        var requests = new PeerRequest[numbers.Length];
-        for (var index = 0; index < numbers.Length; index++)
+        var calls = CollectionsMarshal.AsSpan(_calls)[first..];
+        var each = (reply as PeerReply.Many)?.Each;
+        for (int number = 0, given = 0; given < count; number++)
         {
-            var call = _calls[numbers[index]];
-            requests[index] = call.Request;
-            epoch = call.Epoch.Number > epoch.Number ? call.Epoch : epoch; // all are of one snapshot
+            if (calls[number].To == calls[0].To)
+            {
+                calls[number].Reply =
+                    each is null ? reply
+                    : each.Length == count ? each[given]
+                    : null;
+                given++;
+            }
         }
+    }
 
+    private async Unawaited SendAsync(int first, Deadline deadline)
+    {
+        var requests = Together(first, out var epoch);
         var sent = parts.Time.GetTimestamp();
         var message = requests is [var only] ? only : new PeerRequest.Many(requests);
-        var reply = await parts.Peers.CallAsync(to, epoch, message, deadline, CancellationToken.None);
-        for (var index = 0; index < numbers.Length; index++)
-        {
-            CollectionsMarshal.AsSpan(_calls)[numbers[index]].Reply = reply is PeerReply.Many many
-                ? (many.Each.Count == numbers.Length ? many.Each[index] : null)
-                : reply;
-        }
-
-        if (_calls[numbers[0]].Reply is PeerReply.HeldDigest or PeerReply.LastWrite)
+        Distribute(first, requests.Length, await parts.Peers.CallAsync(this[first].To, epoch, message, deadline, CancellationToken.None));
+        if (this[first].Reply is PeerReply.HeldDigest or PeerReply.LastWrite)
         {
             parts.Hedging.Observe(sent);
         }
@@ -161,10 +172,10 @@ internal sealed class BatchCalls(CoordinationParts parts, int expected = 0) : Ga
     }
 
     /// <summary>A request, and its answer once that has arrived.</summary>
-    internal struct Call(NodeId to, Epoch epoch, PeerRequest request)
+    internal struct Call(NodeId to, Slot slot, PeerRequest request)
     {
         public readonly NodeId To = to;
-        public readonly Epoch Epoch = epoch;
+        public readonly Slot Slot = slot;
         public readonly PeerRequest Request = request;
         public PeerReply? Reply;
         public bool IsSent;

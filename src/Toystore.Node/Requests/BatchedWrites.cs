@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -51,14 +50,15 @@ internal sealed class BatchedWrites
     /// <summary>
     /// The outcome of a write, by the order in which they were added. Null if nothing was done: the key has to be written in another way.
     /// </summary>
-    public WriteOutcome? this[int index] => _writes[index].Outcome;
+    public WriteOutcome? this[int index] => CollectionsMarshal.AsSpan(_writes)[index].Outcome;
 
     /// <summary>
-    /// Adds a write. <paramref name="question"/>: the number of the question for what another owner holds; -1 if there is none.
+    /// Adds a write. <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
+    /// <paramref name="question"/>: the number of the question for what another owner holds; -1 if there is none.
     /// </summary>
-    public void Add(in PlainWrite write, int question, bool hasOtherOwners)
+    public void Add(in StoreKey place, in PlainWrite write, bool replaces, int question, bool hasOtherOwners)
     {
-        _writes.Add(new BatchedWrite(write, question));
+        _writes.Add(new BatchedWrite(place, write, replaces, question));
         Bytes += write.Value.Length;
         HaveOtherOwners |= hasOtherOwners;
     }
@@ -72,9 +72,9 @@ internal sealed class BatchedWrites
     }
 
     /// <summary>Carries out writes of which this node has the only copies.</summary>
-    public ValueTask EndHereAsync()
+    public ValueTask EndHereAsync(ClusterSnapshot cluster)
     {
-        var storing = Store(null);
+        var storing = Store(cluster, null);
         if (!storing.IsCompletedSuccessfully)
         {
             return EndHereAsync(storing);
@@ -89,9 +89,9 @@ internal sealed class BatchedWrites
     public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, Deadline deadline)
     {
         // Whoever waits for a write may have been told that its outcome is unknown, and have written again. So it does not begin any more.
-        var storing = deadline.HasPassed(_parts.Time) ? default : Store(questions);
+        var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
-        var calls = _calls = new BatchCalls(_parts, Count * (cluster.Topology.Quorums.Copies - 1));
+        var calls = _calls = new BatchCalls(_parts, cluster, Count * (cluster.Topology.Quorums.Copies - 1));
         AddCalls(cluster, calls);
         calls.Send(deadline);
         if (_storing is not null)
@@ -131,7 +131,7 @@ internal sealed class BatchedWrites
     }
 
     // Hands all writes to the store that nothing keeps from beginning now. Until then the group holds the turns of their keys.
-    private ValueTask Store(BatchCalls? questions)
+    private ValueTask Store(ClusterSnapshot cluster, BatchCalls? questions)
     {
         if (_writes.Count == 0)
         {
@@ -139,10 +139,17 @@ internal sealed class BatchedWrites
         }
 
         _group ??= new Replica.Group(_parts.Replica, _parts.Limits.Durability.ToStore());
-        _group.Expect(Count);
+        _group.Expect(Count, cluster);
+        var keys = new Prefetching(_parts.Store);
+        foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
+        {
+            keys.Add(write.Key);
+        }
+
+        keys.Flush();
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (KnowsEarlier(ref write, questions) && _group.TryJoin(new StoreKey(StoreArea.Data, write.Slot, write.Key), write.Change))
+            if (KnowsEarlier(ref write, questions) && _group.TryJoin(write.Place, write.Plain))
             {
                 write.Joined = _group.Count - 1;
             }
@@ -156,9 +163,9 @@ internal sealed class BatchedWrites
     private bool KnowsEarlier(ref BatchedWrite write, BatchCalls? questions)
     {
         var answer = write.Question < 0 ? null : questions![write.Question].Reply;
-        if (write.Plain.Replaces && HaveOtherOwners)
+        if (write.Replaces && HaveOtherOwners)
         {
-            return _parts.Replica.TryReadDigest(write.Key, out var digest, out var unknowing)
+            return _parts.Replica.TryReadDigest(write.Place, out var digest, out _, out var unknowing)
                 && !unknowing
                 && (write.Question < 0 || (answer is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest));
         }
@@ -168,7 +175,7 @@ internal sealed class BatchedWrites
             return write.Question < 0;
         }
 
-        write.Last = last.Dot;
+        write.Plain.Last = last.Dot;
         return true;
     }
 
@@ -193,21 +200,18 @@ internal sealed class BatchedWrites
     {
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Joined < 0 || !_group!.TryChanged(write.Joined, out var container, out var newest))
+            if (write.Joined < 0 || !_group!.TryChanged(write.Joined, out var container))
             {
                 continue; // it left nothing behind
             }
 
-            var store = new PeerRequest.Store(write.Key, container, _parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false)
-            {
-                Newest = newest,
-            };
+            var store = new PeerRequest.StorePlain(write.Key, container, _group.Durability);
             (write.FirstCall, write.Needed) = (calls.Count, cluster.Ring.QuorumsOf(write.Slot).Writes);
             foreach (var owner in cluster.Ring.AllOwners(write.Slot))
             {
                 if (owner != cluster.Self)
                 {
-                    calls.Add(owner, cluster.EpochOf(write.Slot, container.Level), store);
+                    calls.Add(owner, write.Slot, store);
                 }
             }
 
@@ -270,12 +274,12 @@ internal sealed class BatchedWrites
         var going = new List<(int, Task<WriteOutcome?>)>();
         for (var index = 0; index < _writes.Count; index++)
         {
-            if (_writes[index] is { Calls: > 0, Outcome: null } write)
+            ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
+            if (write is { Calls: > 0, Outcome: null })
             {
                 var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), AnswersTo(cluster, write));
-                going.Add(
-                    (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, write.Slot, write.Change, before, deadline).AsTask())
-                );
+                var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
+                going.Add((index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, write.Slot, change, before, deadline).AsTask()));
             }
         }
 
@@ -302,54 +306,39 @@ internal sealed class BatchedWrites
         {
             if (calls[number] is { Reply: not PeerReply.Stored } call)
             {
-                _coordinator.BringMissed(cluster, (PeerRequest.Store)call.Request, call.To);
+                _coordinator.BringMissed(cluster, ((PeerRequest.StorePlain)call.Request).ToStore()!, call.To);
             }
         }
     }
 
-    private struct BatchedWrite(in PlainWrite plain, int question)
+    private struct BatchedWrite(in StoreKey place, in PlainWrite plain, bool replaces, int question)
     {
-        public readonly PlainWrite Plain = plain;
+        public readonly StoreKey Place = place;
+        public readonly bool Replaces = replaces;
         public readonly int Question = question;
-        public Dot Last;
+        public PlainWrite Plain = plain;
         public int Joined = -1; // its number in the group
         public int FirstCall;
         public int Calls; // to other owners; 0 if nothing has been stored
         public int Needed;
         public WriteOutcome? Outcome;
 
-        public readonly Key Key => Plain.Key;
+        public readonly Key Key => Place.Key;
 
-        public readonly Slot Slot => Plain.Slot;
+        public readonly Slot Slot => Place.Slot;
 
-        public readonly ClientWrite Change =>
-            new(new Value(Plain.Value), default, IsLastWrite: !Plain.Replaces, RequestId: null, Above: default)
+        // `value`: a copy of the value that stays when the batch has ended.
+        public readonly ClientWrite ToClientWrite(ReadOnlyMemory<byte> value) =>
+            new(
+                new Value(value, null, Plain.ExpiresAt?.ToDateTimeOffset()),
+                default,
+                IsLastWrite: !Replaces,
+                RequestId: null,
+                Above: default
+            )
             {
-                Last = Last,
-                CoversHeld = Plain.Replaces,
-                Since = Plain.Since,
+                Last = Plain.Last,
+                CoversHeld = Replaces,
             };
     }
-}
-
-/// <summary>A write of a batch, with a copy of its key and its value in one array.</summary>
-internal readonly struct PlainWrite(Slot slot, Key key, ReadOnlySpan<byte> value, bool replaces)
-{
-    private readonly byte[] _bytes = [.. key.Span, .. value];
-    private readonly int _keyLength = key.Length;
-
-    /// <summary>The key.</summary>
-    public Key Key => Key.From(_bytes.AsMemory(0, _keyLength));
-
-    /// <summary>The value.</summary>
-    public ReadOnlyMemory<byte> Value => _bytes.AsMemory(_keyLength);
-
-    /// <summary>The slot of the key.</summary>
-    public Slot Slot => slot;
-
-    /// <summary>True if the key has the policy <see cref="ConflictPolicy.Replace"/>.</summary>
-    public bool Replaces => replaces;
-
-    /// <summary>The number of the topology in which the slot last changed.</summary>
-    public ulong Since { get; init; }
 }

@@ -3,9 +3,11 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -16,23 +18,25 @@ namespace Toystore.Node.Requests;
 /// their owners, which makes a batch of them. Whatever it does not take goes through <see cref="Router"/>.
 /// </summary>
 /// <remarks>
-/// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/>, before it awaits anything else. A read does not
-/// show the writes of its own batch, so the caller ends the batch before it uses a key again that the batch writes.
+/// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/> soon: their time runs from the first one. A read
+/// does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
 internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordinator, RequestMetrics? metrics)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
-    public const int ValueBytesMax = 4 * 1024;
+    public const int ValueBytesMax = Replica.Group.ValueBytesMax;
 
     /// <summary>The size of the largest value that an owner sends in a batch, in bytes. Larger ones would hold up the others.</summary>
     public const int SentValueBytesMax = 1024;
 
-    /// <summary>The length of a value that another owner is asked for: see <see cref="TryValueOf"/>.</summary>
-    public const int Awaited = -2;
-
     private const int NoQuestion = -1;
     private const int Patience = 4; // times the usual latency of an answer
     private const int ReadsAfterRefusal = 200; // that are not asked for in a batch, after an owner could not answer one from memory
+
+    private static readonly WriteOutcome TooLate = new WriteOutcome.NotDone(
+        NotDoneReason.Unavailable,
+        "The node could not begin in time; nothing was written."
+    );
 
     private readonly List<PlainRead> _reads = [];
     private readonly List<int> _places = []; // of the writes: the number in _writes, or the complement of that in _forwarded
@@ -41,6 +45,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
     private readonly List<(NodeId Node, bool IsUp)> _peers = []; // as they were when the batch began
     private ClusterSnapshot? _cluster; // null before the first request
+    private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
     private long _began;
     private UnixTime _now;
     private int _readsToSkip;
@@ -55,83 +60,85 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     public bool IsOf(CoordinationParts others) => ReferenceEquals(parts, others);
 
     /// <summary>
-    /// Copies the value of a key to the caller's buffer. <paramref name="length"/>: the length of the value, -1 if there is none, <see
-    /// cref="Awaited"/> if it is not here. Returns false if the key has to be read in another way.
+    /// Begins a read. If the value is here, it is copied to the caller's buffer, and <paramref name="value"/> is that part of it. Returns
+    /// what was found.
     /// </summary>
-    public bool TryRead(Key key, Span<byte> into, out int length)
+    public BatchRead TryRead(Key key, Span<byte> buffer, out Range value)
     {
-        length = -1;
+        value = default;
         if (!Takes(key, out var slot))
         {
-            return Leave();
+            return Leave(BatchRead.NotTaken);
         }
 
-        if (_cluster!.PositionToRead(slot) < 0)
+        if (!_cluster!.Owns(slot))
         {
-            length = Awaited;
-            return TryAskForValue(key, slot) || Leave();
+            return TryAskForValue(key, slot) ? BatchRead.Awaited : Leave(BatchRead.NotTaken);
         }
 
+        var needed = _cluster.Ring.QuorumsOf(slot).Reads;
         if (
-            _cluster.Ring.QuorumsOf(slot).Reads > 2
-            || !parts.Replica.TryReadLastValue(key, _now, into, out length, out var digest)
-            || !parts.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot))
-            || !MayAsk(_cluster.Ring.QuorumsOf(slot).Reads, slot, key, wantsDigest: true, out var question)
+            needed > 2
+            || !parts.Replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), _now, buffer, out var shown, out var digest)
+            || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(_cluster, slot))
+            || !MayAsk(needed, slot, needed < 2 ? key : Key.From(key.Span.ToArray()), wantsDigest: true, out var question)
         )
         {
-            return Leave();
+            return Leave(BatchRead.NotTaken);
         }
 
         _reads.Add(new PlainRead(question, digest));
-        return true;
+        value = shown.GetValueOrDefault();
+        return shown is null ? BatchRead.Absent : BatchRead.Found;
     }
 
     /// <summary>
-    /// Prepares a write, which may still fail in <see cref="EndAsync(Deadline?)"/>. The key and the value are copied. Returns false if the
-    /// key has to be written in another way.
+    /// Prepares a write, which may still fail in <see cref="EndAsync(Deadline?)"/>. The key is copied; the value must stay as it is until
+    /// the batch has ended. Returns false if the key has to be written in another way.
     /// </summary>
-    public bool TryWrite(Key key, ReadOnlyMemory<byte> value)
+    public bool TryWrite(Key key, ReadOnlyMemory<byte> value, DateTimeOffset? expiresAt = null)
     {
         if (value.Length > Math.Min(ValueBytesMax, parts.Limits.ValueBytesMax) || !Takes(key, out var slot))
         {
-            return Leave();
+            return Leave(false);
         }
 
-        if (_cluster!.PositionOfSelf(slot) < 0)
+        key = Key.From(key.Span.ToArray());
+        if (!_cluster!.Owns(slot))
         {
-            return TryForward(key, slot, value) || Leave();
+            return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt)) || Leave(false);
         }
 
         // Writes that only this node stores end in another way than those that others store, too. And this node's copy counts as an answer
         // to the question for the last write, which it is only if the node knows all that it should.
-        var isOnlyCopy = _cluster.Ring.AllOwners(slot) is [var only] && only == _cluster.Self;
+        var isOnlyCopy = _cluster.Ring.QuorumsOf(slot).Copies == 1;
         if ((_writes.Count > 0 && _writes.HaveOtherOwners == isOnlyCopy) || (!isOnlyCopy && parts.Replica.Known?.Knows(slot) == false))
         {
-            return Leave();
+            return Leave(false);
         }
 
         if (!isOnlyCopy && !AreOthersUp(slot))
         {
-            return Leave();
+            return Leave(false);
         }
 
         var replaces = _cluster.Topology.PolicyFor(key) == ConflictPolicy.Replace;
         var asked = isOnlyCopy ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {
-            return Leave();
+            return Leave(false);
         }
 
-        var write = new PlainWrite(slot, key, value.Span, replaces) { Since = _cluster.Topology.SinceOf(slot) };
+        var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null);
         _places.Add(_writes.Count);
-        _writes.Add(write, question, hasOtherOwners: !isOnlyCopy);
+        _writes.Add(new StoreKey(StoreArea.Data, slot, key), write, replaces, question, hasOtherOwners: !isOnlyCopy);
         return true;
     }
 
     /// <summary>
     /// Ends the batch. Completes when its outcomes are known, or when the time of a request is up; ask for each with
     /// <see cref="OutcomeOf"/> and <see cref="IsConfirmed"/>. <paramref name="within"/>: when whoever sent the requests stops waiting; null
-    /// for the time that a request has.
+    /// for the time that a request has, from when the first one joined.
     /// </summary>
     public ValueTask EndAsync(Deadline? within = null)
     {
@@ -141,17 +148,21 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         _cluster = null;
-        if (within is { } until && until.HasPassed(parts.Time))
+        var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes) - parts.Time.GetElapsedTime(_began), parts.Time);
+        if ((within is not null || _places.Count > 0) && deadline.HasPassed(parts.Time))
         {
-            return default; // nothing is done
+            // The client may have given up and written the key again, so its writes are not tried in another way either.
+            _refusal = within is null ? TooLate : null;
+            _places.Clear();
+            return default;
         }
 
         if (NeedsOthers)
         {
-            return EndAsync(cluster, within);
+            return EndAsync(cluster, deadline);
         }
 
-        var writing = _writes.EndHereAsync();
+        var writing = _writes.EndHereAsync(cluster);
         if (!writing.IsCompletedSuccessfully)
         {
             return EndAsync(writing);
@@ -166,7 +177,9 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     /// written in another way.
     /// </summary>
     public WriteOutcome? OutcomeOf(int write) =>
-        _places[write] is >= 0 and var own ? _writes[own] : Router.OutcomeOfPlain(_forwarded![~_places[write]]);
+        _places.Count == 0 ? _refusal
+        : _places[write] is >= 0 and var own ? _writes[own]
+        : Router.OutcomeOfPlain(_forwarded![~_places[write]]);
 
     /// <summary>
     /// True if a read of the ended batch, by the order in which they joined, may be shown: no other owner has to confirm it, or that one
@@ -190,8 +203,8 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     }
 
     /// <summary>
-    /// Returns true if the value of a read was <see cref="Awaited"/>, by the order in which they joined, and what it is if the read is
-    /// confirmed; null if there is none.
+    /// Returns true if the value of a read was awaited, by the order in which they joined, and what it is if the read is confirmed; null if
+    /// there is none.
     /// </summary>
     public bool TryValueOf(int read, out ReadOnlyMemory<byte>? value)
     {
@@ -200,7 +213,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         return question >= 0;
     }
 
-    /// <summary>True if some values were <see cref="Awaited"/>.</summary>
+    /// <summary>True if some values were <see cref="BatchRead.Awaited"/>.</summary>
     public bool AwaitsValues { get; private set; }
 
     /// <summary>True if other owners have to take part. Nothing has been asked or done before the batch is ended.</summary>
@@ -222,9 +235,8 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask EndAsync(ClusterSnapshot cluster, Deadline? within)
+    private async ValueTask EndAsync(ClusterSnapshot cluster, Deadline deadline)
     {
-        var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes), parts.Time);
         _forwarded?.Send(deadline);
         if (_questions is { } questions)
         {
@@ -238,7 +250,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
         else
         {
-            await _writes.EndHereAsync();
+            await _writes.EndHereAsync(cluster);
         }
 
         await (_forwarded?.UntilAsync(deadline) ?? default);
@@ -253,10 +265,10 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     }
 
     // A batch that nothing has joined does not exist: the next request begins under the topology of its own moment.
-    private bool Leave()
+    private T Leave<T>(T refusal)
     {
         _cluster = _reads.Count + _places.Count == 0 ? null : _cluster;
-        return false;
+        return refusal;
     }
 
     private void Count()
@@ -282,7 +294,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     }
 
     // Asks another owner for its digest or its last write, if `needed` owners have to know, this one included. Returns false if none is
-    // likely to answer.
+    // likely to answer. The key is not copied.
     private bool MayAsk(int needed, Slot slot, Key key, bool wantsDigest, out int number)
     {
         number = NoQuestion;
@@ -298,13 +310,8 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return false;
         }
 
-        _questions ??= new BatchCalls(parts, _questionsBefore);
-        key = Key.From(key.Span.ToArray());
-        number = _questions.Add(
-            owner,
-            _cluster.EpochOf(slot),
-            wantsDigest ? new PeerRequest.ReadDigest(key) : new PeerRequest.ReadLast(key)
-        );
+        _questions ??= new BatchCalls(parts, _cluster, _questionsBefore);
+        number = _questions.Add(owner, slot, wantsDigest ? new PeerRequest.ReadDigest(key) : new PeerRequest.ReadLast(key));
         return true;
     }
 
@@ -330,14 +337,14 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         key = Key.From(key.Span.ToArray());
-        _questions ??= new BatchCalls(parts, _questionsBefore);
-        var value = _questions.Add(owner, _cluster.EpochOf(slot), new PeerRequest.ReadValue(key));
-        var digest = needed == 2 ? _questions.Add(other, _cluster.EpochOf(slot), new PeerRequest.ReadDigest(key)) : NoQuestion;
+        _questions ??= new BatchCalls(parts, _cluster, _questionsBefore);
+        var value = _questions.Add(owner, slot, new PeerRequest.ReadValue(key));
+        var digest = needed == 2 ? _questions.Add(other, slot, new PeerRequest.ReadDigest(key)) : NoQuestion;
         _reads.Add(new PlainRead(digest, 0) { Value = value });
         return AwaitsValues = true;
     }
 
-    private bool TryForward(Key key, Slot slot, ReadOnlyMemory<byte> value)
+    private bool TryForward(Key key, Slot slot, Value value)
     {
         var asked = _cluster!.RemovedOf(slot);
         if (IsOfOthers || !TryPick(slot, ref asked, _forwarded, out var owner))
@@ -345,13 +352,9 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return false;
         }
 
-        _forwarded ??= new BatchCalls(parts);
+        _forwarded ??= new BatchCalls(parts, _cluster);
         _places.Add(~_forwarded.Count);
-        _forwarded.Add(
-            owner,
-            _cluster.EpochOf(slot),
-            new PeerRequest.CoordinateWrite(Key.From(key.Span.ToArray()), new Value(value.ToArray()), PeerRequest.CoordinateWrite.Plain)
-        );
+        _forwarded.Add(owner, slot, new PeerRequest.CoordinateWrite(key, value, PeerRequest.CoordinateWrite.Plain));
         return true;
     }
 
@@ -404,7 +407,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             }
         }
 
-        var isUp = parts.Peers.Health(node) is { State: PeerState.Up, Version: >= FrameFormat.VersionOfMany };
+        var isUp = parts.Peers.Health(node) is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
         _peers.Add((node, isUp));
         return isUp;
     }
@@ -433,6 +436,22 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             _now = UnixTime.From(parts.Time.GetUtcNow());
         }
 
-        return _cluster.Topology.StageOf(slot) == MoveStage.Settled;
+        return _cluster.Ring.IsSettled(slot);
     }
+}
+
+/// <summary>The results of beginning a read in a <see cref="RequestBatch"/>.</summary>
+internal enum BatchRead
+{
+    /// <summary>The key has to be read in another way.</summary>
+    NotTaken,
+
+    /// <summary>This node's copy shows a value.</summary>
+    Found,
+
+    /// <summary>This node's copy shows no value.</summary>
+    Absent,
+
+    /// <summary>Another owner is asked for the value (<see cref="RequestBatch.TryValueOf"/>).</summary>
+    Awaited,
 }

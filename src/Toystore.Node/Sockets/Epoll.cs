@@ -53,8 +53,9 @@ internal sealed partial class Epoll
     /// <summary>Reports no more events of a socket that is still open.</summary>
     public void Forget(SafeHandle socket) => _ = epoll_ctl(_epoll, Delete, socket, []);
 
-    /// <summary>Fills a buffer with events, and returns their number. There may be none even if it <paramref name="sleeps"/>.</summary>
-    public int Wait(Span<int> events, bool sleeps) => Math.Max(0, epoll_wait(_epoll, events, events.Length / EventLength, sleeps ? -1 : 0));
+    /// <summary>Fills a buffer with events, and returns their number, which may be 0. Waits so long at most; -1 for no limit.</summary>
+    public int Wait(Span<int> events, int milliseconds) =>
+        Math.Max(0, epoll_wait(_epoll, events, events.Length / EventLength, milliseconds));
 
     /// <summary>Ends the present wait, or the next one.</summary>
     public void Wake() => _ = eventfd_write(_bell, 1);

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Toystore.Storage;
 
 namespace Toystore.Node.Sockets;
@@ -25,6 +27,9 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     [ThreadStatic]
     private static Queue<Action>? _afterRound; // null unless the thread is taking steps
 
+    [ThreadStatic]
+    private static Queue<Action>? _afterNextRound; // null unless the thread goes on serving its loop
+
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
     private readonly ConcurrentQueue<Step> _steps = new(); // a few for each socket, and for each request that is under way
@@ -44,6 +49,9 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>True while the current thread reads what has arrived, so that <see cref="TryRunAfterRound"/> succeeds.</summary>
+    public static bool IsInRound => _afterRound is not null;
+
     /// <summary>
     /// Has the current thread run an action once it has read all that has arrived. Returns false if it is not in a round.
     /// </summary>
@@ -52,6 +60,18 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         _afterRound?.Enqueue(action);
         return _afterRound is not null;
     }
+
+    /// <summary>
+    /// Has the current thread run an action after its next round, which begins within a millisecond. Returns false if it has none.
+    /// </summary>
+    public static bool TryRunAfterNextRound(Action action)
+    {
+        _afterNextRound?.Enqueue(action);
+        return _afterNextRound is not null;
+    }
+
+    /// <summary>The end of the current thread's round, after the actions that were to run then; at once outside a round.</summary>
+    public static RoundEnd EndOfRound => default;
 
     /// <summary>Watches a socket that does not block, until <see cref="Forget"/>.</summary>
     /// <exception cref="IOException">The system has no room for another socket.</exception>
@@ -127,12 +147,17 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     private void Work()
     {
         Span<int> events = stackalloc int[EventsMax * Epoll.EventLength];
-        var afterRound = new Queue<Action>();
+        var (afterRound, afterNext) = (new Queue<Action>(), _afterNextRound = []);
         while (Thread.CurrentThread == _thread)
         {
             Volatile.Write(ref _progress, (_progress | 1) + 1); // even while it waits for sockets
             Interlocked.Exchange(ref _isAsleep, true);
-            var count = _epoll.Wait(events, sleeps: _steps.IsEmpty && _unfinished.IsEmpty);
+            var count = _epoll.Wait(
+                events,
+                !_steps.IsEmpty || !_unfinished.IsEmpty ? 0
+                    : afterNext.Count > 0 ? 1
+                    : Timeout.Infinite
+            );
             Volatile.Write(ref _isAsleep, false);
             Volatile.Write(ref _progress, _progress | 1);
             for (var index = 0; index < count; index++)
@@ -146,18 +171,26 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
                 socket.Readable.Set();
             }
 
-            TakeSteps(afterRound);
+            TakeSteps(afterRound, afterNext, StepsMax);
         }
+
+        _afterNextRound = null;
+        TakeSteps(afterRound, afterNext, left: 0);
 
         Interlocked.Decrement(ref _threads);
         _epoll.Wake(); // the next thread may sleep, and this one has said that nobody does
     }
 
-    private void TakeSteps(Queue<Action> afterRound)
+    private void TakeSteps(Queue<Action> afterRound, Queue<Action> afterNext, int left)
     {
         var clean = ExecutionContext.Capture()!;
-        for (var left = StepsMax; left > 0 && !_steps.IsEmpty; )
+        do
         {
+            while (afterNext.TryDequeue(out var action))
+            {
+                afterRound.Enqueue(action);
+            }
+
             using var writes = GatheredWrites.Begin();
             _afterRound = afterRound;
             for (; left > 0 && _steps.TryDequeue(out var step); left--)
@@ -173,10 +206,24 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             while (afterRound.TryDequeue(out var action))
             {
                 action();
+                Interlocked.Add(ref _progress, 2);
             }
 
             SetSynchronizationContext(null);
-        }
+        } while (left > 0 && !_steps.IsEmpty);
+    }
+
+    /// <summary>The awaiter of <see cref="EndOfRound"/>.</summary>
+    [SuppressMessage("Performance", "CA1822", Justification = "The compiler asks an instance.")]
+    internal readonly struct RoundEnd : INotifyCompletion
+    {
+        public bool IsCompleted => !IsInRound;
+
+        public RoundEnd GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => _afterRound!.Enqueue(continuation);
+
+        public void GetResult() { }
     }
 
     private readonly record struct Step(SendOrPostCallback Callback, object? State, SynchronizationContext? Context);

@@ -15,6 +15,12 @@ internal sealed class SocketLoops(int count, TimeProvider time) : IConnectionLis
     private readonly SocketLoop[] _loops = [.. Enumerable.Range(0, count).Select(_ => new SocketLoop(time))];
     private uint _taken;
 
+    /// <summary>
+    /// The port whose connections only half of the loops take: that of Redis clients. Their requests are the cheaper the more of them share
+    /// a round, and the other processors are left to the disk, the peers and the kernel. Null for none.
+    /// </summary>
+    public int? GatheringPort { get; init; }
+
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -61,7 +67,9 @@ internal sealed class SocketLoops(int count, TimeProvider time) : IConnectionLis
     {
         try
         {
-            return new LoopConnection(socket, _loops[Interlocked.Increment(ref _taken) % _loops.Length]);
+            var gathers = socket.LocalEndPoint is IPEndPoint local && local.Port == GatheringPort;
+            var loops = gathers ? (_loops.Length + 1) / 2 : _loops.Length;
+            return new LoopConnection(socket, _loops[Interlocked.Increment(ref _taken) % loops]);
         }
         catch
         {

@@ -10,7 +10,7 @@ internal static class Arguments
 {
     /// <summary>True if an argument is this word, in upper or lower case.</summary>
     public static bool Is(this RespRequest request, int index, ReadOnlySpan<byte> word) =>
-        Ascii.EqualsIgnoreCase(request[index].Span, word);
+        Ascii.EqualsIgnoreCase(request.Word(index), word);
 
     /// <summary>Returns an argument as Latin-1 text, so that echoing it returns the same bytes.</summary>
     public static string Text(this RespRequest request, int index) => Encoding.Latin1.GetString(request[index].Span);

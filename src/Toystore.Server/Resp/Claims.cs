@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
@@ -27,7 +28,7 @@ internal sealed class Claims
 
         foreach (var key in command.KeysOf(request.Count))
         {
-            if (_isWritten.TryGetValue(HashOf(request[key].Span), out var isWritten) && (isWritten || command.Writes))
+            if (_isWritten.TryGetValue(SecretHash.Of(request.Word(key)), out var isWritten) && (isWritten || command.Writes))
             {
                 return true;
             }
@@ -44,7 +45,7 @@ internal sealed class Claims
         {
             if (_isWritten.Count < KeysMax)
             {
-                CollectionsMarshal.GetValueRefOrAddDefault(_isWritten, HashOf(request[key].Span), out _) |= command.Writes;
+                CollectionsMarshal.GetValueRefOrAddDefault(_isWritten, SecretHash.Of(request.Word(key)), out _) |= command.Writes;
             }
         }
     }
@@ -54,12 +55,5 @@ internal sealed class Claims
     {
         _isWritten.Clear();
         _hasWrites = false;
-    }
-
-    private static int HashOf(ReadOnlySpan<byte> key)
-    {
-        var hash = new HashCode();
-        hash.AddBytes(key);
-        return hash.ToHashCode();
     }
 }

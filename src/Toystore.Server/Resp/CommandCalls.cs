@@ -34,11 +34,8 @@ internal sealed class CommandCalls
     /// <summary>Counts so many calls that ran together and returned no error.</summary>
     public void Add(TimeSpan took, int calls)
     {
-        if (calls > 0)
-        {
-            Interlocked.Add(ref _count, calls);
-            Interlocked.Add(ref _ticks, took.Ticks);
-        }
+        Interlocked.Add(ref _count, calls);
+        Interlocked.Add(ref _ticks, took.Ticks);
     }
 
     /// <summary>Counts a request that was refused.</summary>

@@ -36,10 +36,30 @@ internal static class Expiry
     /// </summary>
     public static DateTimeOffset? Moment(RespRequest request, int word, DateTimeOffset now, string command, out Reply? problem)
     {
-        problem = null;
         var isSeconds = request.Is(word, "EX"u8) || request.Is(word, "EXAT"u8);
         var isFromNow = request.Is(word, "EX"u8) || request.Is(word, "PX"u8);
-        if (!request.TryInteger(word + 1, out var amount))
+        return Moment(request, word + 1, isSeconds, isFromNow, now, command, out problem);
+    }
+
+    /// <summary>Reads the moment of a <c>SETEX</c> or <c>PSETEX</c>. If no value can expire then, returns null and the problem.</summary>
+    public static DateTimeOffset? MomentOfSetEx(RespRequest request, DateTimeOffset now, out Reply? problem)
+    {
+        var isSeconds = request.Is(0, "SETEX"u8);
+        return Moment(request, 2, isSeconds, isFromNow: true, now, isSeconds ? "setex" : "psetex", out problem);
+    }
+
+    private static DateTimeOffset? Moment(
+        RespRequest request,
+        int number,
+        bool isSeconds,
+        bool isFromNow,
+        DateTimeOffset now,
+        string command,
+        out Reply? problem
+    )
+    {
+        problem = null;
+        if (!request.TryInteger(number, out var amount))
         {
             problem = Errors.NotAnInteger;
             return null;

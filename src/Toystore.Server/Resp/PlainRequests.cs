@@ -1,25 +1,27 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Node.Requests;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The plain <c>GET</c>s and <c>SET</c>s that a client has sent together, which the node carries out as one step
+/// The <c>GET</c>s and the <c>SET</c>s without a condition that a client has sent together, which the node carries out as one step
 /// (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
 /// </summary>
-internal sealed class PlainRequests(CommandTable commands)
+internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
 {
     private const int CountMax = 128;
     private const int BytesMax = 64 * 1024;
 
     private readonly Command _get = commands.Find("get"u8)!;
     private readonly Command _set = commands.Find("set"u8)!;
+    private readonly Command _setEx = commands.Find("setex"u8)!;
+    private readonly Command _pSetEx = commands.Find("psetex"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
-    private int _writes;
     private int _awaitedBytes; // at most, of values that other nodes are asked for
 
     /// <summary>The number of requests.</summary>
@@ -34,15 +36,19 @@ internal sealed class PlainRequests(CommandTable commands)
     /// <summary>The replies, in the order of the requests, once these have been carried out.</summary>
     public ReadOnlyMemory<byte> Replies => _replies.WrittenMemory;
 
-    /// <summary>The requests that were removed, for the reader to use again.</summary>
-    public Stack<RespRequest> Spares { get; } = new();
-
     /// <summary>Returns the command of a request that could be added here; null for all others.</summary>
     public Command? CommandOf(RespRequest request) =>
-        request.Problem is not null ? null
-        : request.Count == 2 && request.Is(0, "GET"u8) ? _get
-        : request.Count == 3 && request.Is(0, "SET"u8) ? _set
-        : null;
+        request.Problem is not null
+            ? null
+            : request.Count switch
+            {
+                2 when request.Is(0, "GET"u8) => _get,
+                3 when request.Is(0, "SET"u8) => _set,
+                4 when request.Is(0, "SETEX"u8) => _setEx,
+                4 when request.Is(0, "PSETEX"u8) => _pSetEx,
+                5 when request.Is(0, "SET"u8) && Expiry.IsWord(request, 3) => _set,
+                _ => null,
+            };
 
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
@@ -56,7 +62,7 @@ internal sealed class PlainRequests(CommandTable commands)
         }
 
         var at = _replies.WrittenCount;
-        if (!(command.Writes ? TryWrite(batch.Requests, key, request[2]) : TryRead(batch.Requests, key, session.Version)))
+        if (!(command.Writes ? TryWrite(batch.Requests, key, request) : TryRead(batch.Requests, key, session.Version)))
         {
             if (batch.Count == 0)
             {
@@ -66,14 +72,28 @@ internal sealed class PlainRequests(CommandTable commands)
             return false;
         }
 
-        if (!_batches.Contains(batch))
+        if (!Holds(batch))
         {
             batch.Hold();
             _batches.Add(batch);
         }
 
-        _entries.Add(new Entry(request, batch.Requests, batch.Count++, at, command.Writes));
+        _entries.Add(new Entry(request, batch.Requests, batch.Count++, at, command));
         return true;
+    }
+
+    /// <summary>
+    /// Lets the requests begin. Returns true if some of them wait for the end of the loop's round, and need no other node.
+    /// </summary>
+    public bool BeginInRound()
+    {
+        var waits = false;
+        foreach (var batch in _batches)
+        {
+            waits |= !batch.EndAsync().IsCompleted && batch.IsOpen && !batch.Requests.NeedsOthers;
+        }
+
+        return waits;
     }
 
     /// <summary>Has the requests carried out. Completes when <see cref="Replies"/> are there.</summary>
@@ -104,9 +124,21 @@ internal sealed class PlainRequests(CommandTable commands)
     public void Observe(SlowLog slow, RespSession session, long began)
     {
         var took = slow.TookSince(began);
-        var reads = _entries.Count - _writes;
-        _get.Calls.Add(took * reads / _entries.Count, reads);
-        _set.Calls.Add(took * _writes / _entries.Count, _writes);
+        var entries = CollectionsMarshal.AsSpan(_entries);
+        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx])
+        {
+            var calls = 0;
+            foreach (ref readonly var entry in entries)
+            {
+                calls += ReferenceEquals(entry.Command, command) ? 1 : 0;
+            }
+
+            if (calls > 0)
+            {
+                command.Calls.Add(new TimeSpan(took.Ticks * calls / entries.Length), calls);
+            }
+        }
+
         if (SlowLog.IsSlow(took))
         {
             foreach (var entry in _entries)
@@ -116,17 +148,16 @@ internal sealed class PlainRequests(CommandTable commands)
         }
     }
 
-    /// <summary>Removes all requests, and releases their memory. They are kept as <see cref="Spares"/>.</summary>
+    /// <summary>Removes all requests, and releases their memory.</summary>
     public void Clear()
     {
         foreach (var entry in _entries)
         {
-            entry.Request.Dispose();
-            Spares.Push(entry.Request);
+            entry.Request.Recycle();
         }
 
         _entries.Clear();
-        (_writes, _awaitedBytes) = (0, 0);
+        _awaitedBytes = 0;
         _replies.ResetWrittenCount();
     }
 
@@ -136,49 +167,65 @@ internal sealed class PlainRequests(CommandTable commands)
             entry.Writes ? entry.Batch.OutcomeOf(entry.Number) is WriteOutcome.Done : entry.Batch.IsConfirmed(entry.Number)
         );
 
+    private bool Holds(SharedBatches.Batch batch)
+    {
+        foreach (var held in CollectionsMarshal.AsSpan(_batches))
+        {
+            if (held == batch)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     [SkipLocalsInit]
     private bool TryRead(RequestBatch batch, Key key, int version)
     {
-        Span<byte> value = stackalloc byte[RequestBatch.ValueBytesMax];
-        if (!batch.TryRead(key, value, out var length))
-        {
-            return false;
-        }
-
-        if (length == RequestBatch.Awaited)
+        Span<byte> buffer = stackalloc byte[RequestBatch.ValueBytesMax];
+        var read = batch.TryRead(key, buffer, out var value);
+        if (read == BatchRead.Awaited)
         {
             _awaitedBytes += RequestBatch.SentValueBytesMax; // ReplaceAsync writes it
         }
-        else
+        else if (read != BatchRead.NotTaken)
         {
-            WriteValue(value[..Math.Max(length, 0)], isThere: length >= 0, version);
+            WriteValue(buffer[value], isThere: read == BatchRead.Found, version);
         }
 
-        return true;
+        return read != BatchRead.NotTaken;
     }
 
     private void WriteValue(ReadOnlySpan<byte> value, bool isThere, int version)
     {
-        if (!isThere)
+        if (isThere)
+        {
+            ReplyWriter.WriteSmallBulk(_replies, value);
+        }
+        else
         {
             ReplyWriter.Write(_replies, Reply.Null.Instance, version);
-            return;
         }
-
-        ReplyWriter.WriteBulkHead(_replies, value.Length);
-        _replies.Write(value);
-        _replies.Write("\r\n"u8);
     }
 
-    private bool TryWrite(RequestBatch batch, Key key, ReadOnlyMemory<byte> value)
+    // A wrong expiry is left to the command, which has the error for it.
+    private bool TryWrite(RequestBatch batch, Key key, RespRequest request)
     {
-        if (!batch.TryWrite(key, value))
+        Reply? problem = null;
+        var expiry = request.Count switch
+        {
+            4 => Expiry.MomentOfSetEx(request, time.GetUtcNow(), out problem),
+            5 => Expiry.Moment(request, 3, time.GetUtcNow(), "set", out problem),
+            _ => null,
+        };
+        if (problem is not null || !batch.TryWrite(key, request[request.Count == 4 ? 3 : 2], expiry))
         {
             return false;
         }
 
-        _writes++;
-        _replies.Write("+OK\r\n"u8);
+        "+OK\r\n"u8.CopyTo(_replies.GetSpan(5));
+        _replies.Advance(5);
         return true;
     }
 
@@ -189,8 +236,7 @@ internal sealed class PlainRequests(CommandTable commands)
         var anew = new Task<Reply>?[_entries.Count];
         for (var index = 0; index < _entries.Count; index++)
         {
-            var (request, batch, number, _, _) = _entries[index];
-            var command = CommandOf(request)!;
+            var (request, batch, number, _, command) = _entries[index];
             anew[index] =
                 command.Writes ? RunAgain(batch.OutcomeOf(number), command, session, request)
                 : batch.IsConfirmed(number) ? null
@@ -227,5 +273,8 @@ internal sealed class PlainRequests(CommandTable commands)
         };
 
     // Number: that of the request in its batch. At: where its reply begins.
-    private readonly record struct Entry(RespRequest Request, RequestBatch Batch, int Number, int At, bool Writes);
+    private readonly record struct Entry(RespRequest Request, RequestBatch Batch, int Number, int At, Command Command)
+    {
+        public bool Writes => Command.Writes;
+    }
 }

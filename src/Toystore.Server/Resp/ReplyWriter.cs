@@ -70,6 +70,16 @@ internal static class ReplyWriter
     /// <summary>Writes the header of a bulk string; its bytes and the end of a line have to follow.</summary>
     public static void WriteBulkHead(IBufferWriter<byte> to, int length) => Head(to, '$', length);
 
+    /// <summary>Writes a bulk string that is small enough to be written in one piece.</summary>
+    public static void WriteSmallBulk(ArrayBufferWriter<byte> to, ReadOnlySpan<byte> bytes)
+    {
+        var span = to.GetSpan(NumberBytesMax + bytes.Length + 5);
+        var at = Head(span, '$', bytes.Length);
+        bytes.CopyTo(span[at..]);
+        "\r\n"u8.CopyTo(span[(at + bytes.Length)..]);
+        to.Advance(at + bytes.Length + 2);
+    }
+
     private static void Text(IBufferWriter<byte> to, string text)
     {
         Head(to, '=', Encoding.UTF8.GetByteCount(text) + "txt:".Length);
@@ -87,13 +97,15 @@ internal static class ReplyWriter
         }
     }
 
-    private static void Head(IBufferWriter<byte> to, char kind, long number)
+    private static void Head(IBufferWriter<byte> to, char kind, long number) =>
+        to.Advance(Head(to.GetSpan(NumberBytesMax + 3), kind, number));
+
+    private static int Head(Span<byte> to, char kind, long number)
     {
-        var span = to.GetSpan(NumberBytesMax + 3);
-        span[0] = (byte)kind;
-        _ = Utf8Formatter.TryFormat(number, span[1..], out var length);
-        "\r\n"u8.CopyTo(span[(1 + length)..]);
-        to.Advance(length + 3);
+        to[0] = (byte)kind;
+        _ = Utf8Formatter.TryFormat(number, to[1..], out var length);
+        "\r\n"u8.CopyTo(to[(1 + length)..]);
+        return length + 3;
     }
 
     private static void Line(IBufferWriter<byte> to, char kind, string text)

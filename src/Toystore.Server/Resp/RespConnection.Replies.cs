@@ -15,6 +15,7 @@ internal sealed partial class RespConnection
             while (await _pending.Reader.WaitToReadAsync(CancellationToken.None))
             {
                 var answered = 0;
+                isOpen = (_first is null || await _first) && isOpen;
                 while (_pending.Reader.TryRead(out var pending))
                 {
                     isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await SendAsync(subscriptions.TakeWaiting()));
@@ -31,8 +32,18 @@ internal sealed partial class RespConnection
         }
         finally
         {
+            await (_first ?? Task.CompletedTask);
             await pipe.Output.CompleteAsync();
         }
+    }
+
+    // Plain requests that no other reply comes before need not pass the queue, which is the rule for a client that waits for each reply.
+    private async Task<bool> AnswerFirstAsync(PlainRequests plain, Task ended)
+    {
+        var isOpen = pipe.Output.UnflushedBytes == 0 || await FlushAsync();
+        isOpen = await AnswerAsync(plain, ended, isOpen) && await FlushAsync();
+        Interlocked.Decrement(ref _queued);
+        return isOpen;
     }
 
     // Messages come before replies to what the client sent after it had begun to listen.

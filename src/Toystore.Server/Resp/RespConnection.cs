@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -32,12 +33,13 @@ internal sealed partial class RespConnection(
 
     private readonly RespReader _reader = new(bulkBytesMax);
     private readonly Claims _claims = new();
-    private PlainRequests _plain = new(commands); // begun, and to be ended before anything is awaited
+    private PlainRequests _plain = new(commands, time); // begun, and to be ended before anything but the end of a round is awaited
     private readonly Stack<PlainRequests> _spares = new(); // for when these have to wait; guards itself
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
         new BoundedChannelOptions(UnderwayMax) { SingleReader = true }
     );
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task<bool>? _first; // replies that come before all in the queue, and count in _queued; false if the client is gone
     private long _readyAt; // when the last reply that had to be awaited was ready
     private int _queued; // replies in the queue; if 0, the reader of requests may write replies, unless the client has ever subscribed
     private long _begun; // the number of replies queued so far
@@ -113,6 +115,11 @@ internal sealed partial class RespConnection(
             var buffer = read.Buffer;
             while (!session.IsEnding)
             {
+                if (session.IsAdmitted && _reader.ReadAhead(ref buffer) is { Length: > 1 } ahead)
+                {
+                    batches?.Prefetch(ahead);
+                }
+
                 if (_reader.Read(ref buffer, isStranger: !session.IsAdmitted) is { } request)
                 {
                     if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
@@ -129,6 +136,11 @@ internal sealed partial class RespConnection(
                 {
                     break;
                 }
+            }
+
+            if (_plain.BeginInRound())
+            {
+                await SocketLoop.EndOfRound; // nothing more arrives before, and the replies then need not pass the queue if they are there
             }
 
             await EndPlainAsync();
@@ -276,20 +288,27 @@ internal sealed partial class RespConnection(
         }
 
         var ending = plain.EndAsync(session);
-        if (!ending.IsCompletedSuccessfully || Volatile.Read(ref _queued) > 0 || session.Subscriptions is not null)
+        var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
+        if (!ending.IsCompletedSuccessfully || !isFirst)
         {
             lock (_spares)
             {
-                _plain = _spares.TryPop(out var spare) ? spare : new PlainRequests(commands);
+                _plain = _spares.TryPop(out var spare) ? spare : new PlainRequests(commands, time);
             }
 
-            _reader.Reuse(_plain.Spares);
+            if (isFirst)
+            {
+                _hasAnswered = false;
+                Interlocked.Increment(ref _queued);
+                _first = AnswerFirstAsync(plain, ending);
+                return true;
+            }
+
             await QueueAsync(new PendingReply(default) { Plain = plain, Ended = ending });
             return true;
         }
 
         Answer(plain, plain.Began);
-        _reader.Reuse(plain.Spares);
         _hasAnswered = true;
         await (pipe.Output.UnflushedBytes < FlushBytes ? default : SendAsync());
         return true;

@@ -36,7 +36,7 @@ internal sealed class RespDoor : ConnectionHandler
     )
     {
         (_logger, _time, _connections, _slow) = (logger, time, new Connections(time), new SlowLog(time));
-        _batches = node is null ? null : new SharedBatches(node);
+        _batches = node is null ? null : new SharedBatches(node, time);
         (_valueBytesMax, _access, _rooms) = (
             options.ValueBytesMax,
             options.Access,

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Runtime.InteropServices;
 
 namespace Toystore.Server.Resp;
 
@@ -19,9 +20,10 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     private const int StrangersBulkBytesMax = 16 * 1024;
     private const int NoBulk = -1;
 
-    private const int SparesMax = 128;
+    private const int AheadMax = 32;
 
-    private readonly Stack<RespRequest> _spares = new();
+    private readonly List<RespRequest> _ahead = [];
+    private int _returned; // of those that were read ahead
     private RespRequest _request = new();
     private int _missing; // arguments of the current array that are not read yet
     private int _bulk = NoBulk; // bytes of the current bulk string that are not read yet, its line end included
@@ -56,6 +58,13 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     /// <exception cref="RespException">The input is no valid request. Nothing after it can be parsed.</exception>
     public RespRequest? Read(ref ReadOnlySequence<byte> input, bool isStranger = false)
     {
+        if (_returned < _ahead.Count)
+        {
+            return _ahead[_returned++];
+        }
+
+        _ahead.Clear();
+        _returned = 0;
         while (!input.IsEmpty && Wanted == 0)
         {
             var isTaken = _bulk != NoBulk ? TakeBulk(ref input) : (!isStranger && TakeSmall(ref input)) || TakeLine(ref input, isStranger);
@@ -66,9 +75,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
 
             if (_missing == 0 && _bulk == NoBulk && _request.Count > 0)
             {
-                var request = _request;
-                _request = _spares.TryPop(out var spare) ? spare : new RespRequest();
-                return request;
+                return Next();
             }
         }
 
@@ -76,26 +83,58 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     }
 
     /// <summary>
-    /// Takes back requests that were disposed of, and that nobody uses any more. Must not be called during <see cref="Read"/>.
+    /// Parses the next requests of a client that has authenticated, as far as they are small and whole, and shows them. <see cref="Read"/>
+    /// returns them next. Does nothing while there are such requests, or one has begun.
     /// </summary>
-    public void Reuse(Stack<RespRequest> requests)
+    public ReadOnlySpan<RespRequest> ReadAhead(ref ReadOnlySequence<byte> input)
     {
-        while (requests.TryPop(out var request))
+        if (_returned < _ahead.Count || _missing > 0 || input.IsEmpty)
         {
-            if (_spares.Count < SparesMax)
-            {
-                _spares.Push(request);
-            }
+            return default;
         }
+
+        _ahead.Clear();
+        _returned = 0;
+        var bytes = input.FirstSpan;
+        var taken = 0;
+        while (_ahead.Count < AheadMax && TakeSmall(bytes[taken..]) is > 0 and var more)
+        {
+            taken += more;
+            if (_missing > 0)
+            {
+                break;
+            }
+
+            _ahead.Add(Next());
+        }
+
+        input = input.Slice(taken);
+        return CollectionsMarshal.AsSpan(_ahead);
     }
 
-    /// <summary>Releases a request that will not be completed.</summary>
-    public void Dispose() => _request.Dispose();
+    /// <summary>Releases the requests that will not be completed or returned.</summary>
+    public void Dispose()
+    {
+        _request.Dispose();
+        _ahead[_returned..].ForEach(static request => request.Dispose());
+    }
 
-    // Consumes as much of a request as is small, well-formed and in one piece, which is usually all. Returns false if that is nothing.
+    private RespRequest Next()
+    {
+        (var whole, _request) = (_request, RespRequest.Rent());
+        return whole;
+    }
+
     private bool TakeSmall(ref ReadOnlySequence<byte> input)
     {
-        var bytes = input.FirstSpan;
+        var taken = TakeSmall(input.FirstSpan);
+        input = input.Slice(taken);
+        return taken > 0;
+    }
+
+    // Consumes as much of a request as is small, well-formed and in one piece, which is usually all. Returns the number of bytes.
+    private int TakeSmall(ReadOnlySpan<byte> bytes)
+    {
         var taken = _missing == 0 ? ReadHead(bytes, '*', out _missing) : 0;
         while (
             _missing > 0
@@ -109,8 +148,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
             taken += head + length + 2;
         }
 
-        input = input.Slice(taken);
-        return taken > 0;
+        return taken;
     }
 
     // Returns the length of a line with a sign and a number from 1 to 9999; 0, and no number, for anything else.

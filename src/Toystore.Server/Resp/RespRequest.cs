@@ -12,6 +12,10 @@ internal sealed class RespRequest : IDisposable
     public const int BytesMax = 1 << 30;
 
     private const int BytesMin = 256;
+    private const int SparesMax = 2048;
+
+    [ThreadStatic]
+    private static Stack<RespRequest>? _spares; // for all connections of a thread, so that the same few stay in the processor's cache
 
     private List<ValuePlace>? _places;
     private byte[] _bytes = []; // kept for the next request if it is of the least size
@@ -41,6 +45,27 @@ internal sealed class RespRequest : IDisposable
             var start = index == 0 ? 0 : _ends[index - 1];
             return _bytes.AsMemory(start, _ends[index] - start);
         }
+    }
+
+    /// <summary>Returns an empty request, rather one that was recycled.</summary>
+    public static RespRequest Rent() => _spares?.TryPop(out var spare) == true ? spare : new RespRequest();
+
+    /// <summary>Disposes of a request that nobody uses any more, and keeps it for <see cref="Rent"/>.</summary>
+    public void Recycle()
+    {
+        Dispose();
+        if ((_spares ??= []) is { Count: < SparesMax } spares)
+        {
+            spares.Push(this);
+        }
+    }
+
+    /// <summary>Returns the bytes of the word at an index.</summary>
+    public ReadOnlySpan<byte> Word(int index)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count, nameof(index));
+        var start = index == 0 ? 0 : _ends[index - 1];
+        return _bytes.AsSpan(start, _ends[index] - start);
     }
 
     /// <summary>

@@ -15,23 +15,29 @@ namespace Toystore.Server.Resp;
 /// <remarks>
 /// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write of this node for another
 /// coordinator, which may hang.
+/// <para>
+/// A batch that waits for the disk or for other nodes costs about as much as fifteen requests. So while eight or more requests of its kind
+/// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
+/// </para>
 /// </remarks>
-internal sealed class SharedBatches(ToystoreNode node)
+internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
 {
-    private const int RequestsMax = 128;
+    private const int RequestsMax = 224;
     private const int SparesMax = 64;
+    private const int BusyMin = 8;
+    private static readonly TimeSpan LingerMax = TimeSpan.FromMilliseconds(1);
 
     [ThreadStatic]
-    private static Batch?[]? _open; // by kind
+    private static Lanes? _lanes;
 
     private readonly ConcurrentQueue<Batch> _spares = new();
 
-    /// <summary>The kinds of requests.</summary>
+    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last may hold the thread up.</summary>
     public enum Kind
     {
         Reads,
-        OwnWrites,
         ForeignWrites,
+        OwnWrites,
     }
 
     /// <summary>
@@ -44,34 +50,92 @@ internal sealed class SharedBatches(ToystoreNode node)
             !writes ? Kind.Reads
             : node.MayOwn(key) ? Kind.OwnWrites
             : Kind.ForeignWrites;
-        ref var open = ref (_open ??= new Batch?[Enum.GetValues<Kind>().Length])[(int)kind];
-        while (open is not null && (open.Count == RequestsMax || open.Owner != this))
+        var lane = (_lanes ??= new Lanes())[kind];
+        while (lane.Open is { } open && (open.Count == RequestsMax || open.Owner != this))
         {
             open.Close();
         }
 
-        if (open is null && node.BatchAfter(_spares.TryDequeue(out var spare) ? spare.Requests : null) is { } requests)
+        if (lane.Open is null && node.BatchAfter(_spares.TryDequeue(out var spare) ? spare.Requests : null) is { } requests)
         {
-            open = spare?.Requests == requests ? spare : new Batch(this, requests);
-            open.Kind = kind;
-            open.Hold(); // until it has ended
+            lane.Open = spare?.Requests == requests ? spare : new Batch(this, requests);
+            lane.Open.Begin(lane, kind);
         }
 
-        return open;
+        return lane.Open;
     }
 
-    private static void CloseAll()
+    /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
+    public void Prefetch(ReadOnlySpan<RespRequest> requests)
     {
-        foreach (var open in _open!)
+        if (node.Records is not { } store)
         {
-            open?.Close();
+            return;
         }
+
+        var keys = new Prefetching(store);
+        foreach (var request in requests)
+        {
+            if (request.Count == 2 && Key.TryCreate(request[1], out var key))
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Flush();
+    }
+
+    private TimeProvider Time => time;
+
+    /// <summary>The batches that a thread has begun.</summary>
+    private sealed class Lanes
+    {
+        private readonly Lane[] _byKind = [new(), new(), new()];
+        private readonly Action _endRound;
+        private bool _isDue; // true while the loop is to call EndRound
+
+        public Lanes() => _endRound = EndRound;
+
+        public Lane this[Kind kind] => _byKind[(int)kind];
+
+        /// <summary>Has the open batches ended with the current round. Returns false if the thread is not in one.</summary>
+        public bool TryEndWithRound() => SocketLoop.IsInRound && (_isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound));
+
+        private void EndRound()
+        {
+            _isDue = false;
+            foreach (var lane in _byKind)
+            {
+                if (lane.Open is { } open && !(open.MayLinger() && (_isDue = _isDue || SocketLoop.TryRunAfterNextRound(_endRound))))
+                {
+                    open.Close();
+                }
+            }
+        }
+    }
+
+    /// <summary>The batches of one kind that a thread has begun.</summary>
+    internal sealed class Lane
+    {
+        private int _underway;
+
+        /// <summary>The batch that requests join; null if there is none.</summary>
+        public Batch? Open { get; set; }
+
+        /// <summary>The number of requests in batches that are closed and have not ended.</summary>
+        public int Underway => Volatile.Read(ref _underway);
+
+        /// <summary>Adds to <see cref="Underway"/>, on any thread.</summary>
+        public void Count(int requests) => Interlocked.Add(ref _underway, requests);
     }
 
     /// <summary>A batch of one kind. It is used again once all who hold it have released it.</summary>
     internal sealed class Batch(SharedBatches owner, RequestBatch requests)
     {
         private TaskCompletionSource? _ended; // null unless somebody has to wait
+        private Lane _lane = null!;
+        private Kind _kind;
+        private long? _lingersSince;
         private int _holders;
 
         /// <summary>The batches that this one belongs to.</summary>
@@ -80,11 +144,18 @@ internal sealed class SharedBatches(ToystoreNode node)
         /// <summary>The requests, and their outcomes.</summary>
         public RequestBatch Requests => requests;
 
-        /// <summary>The kind of the requests.</summary>
-        public Kind Kind { get; set; }
-
         /// <summary>The number of requests that have joined.</summary>
         public int Count { get; set; }
+
+        /// <summary>True if requests of the current thread may still join.</summary>
+        public bool IsOpen => this == _lane.Open;
+
+        /// <summary>Opens the batch, and holds it until it has ended.</summary>
+        public void Begin(Lane lane, Kind kind)
+        {
+            (_lane, _kind, _lingersSince) = (lane, kind, null);
+            Hold();
+        }
 
         /// <summary>Keeps the outcomes until <see cref="Release"/>.</summary>
         public void Hold() => Interlocked.Increment(ref _holders);
@@ -108,9 +179,9 @@ internal sealed class SharedBatches(ToystoreNode node)
         /// <summary>Has the requests carried out, at once if waiting for more would save nothing. Completes with their outcomes.</summary>
         public Task EndAsync()
         {
-            if (_ended is null && this == _open![(int)Kind])
+            if (_ended is null && IsOpen)
             {
-                if ((Kind != Kind.Reads || requests.NeedsOthers) && SocketLoop.TryRunAfterRound(CloseAll))
+                if ((_kind != Kind.Reads || requests.NeedsOthers) && _lanes!.TryEndWithRound())
                 {
                     _ended = new TaskCompletionSource();
                 }
@@ -123,18 +194,22 @@ internal sealed class SharedBatches(ToystoreNode node)
             return _ended?.Task ?? Task.CompletedTask;
         }
 
+        /// <summary>True if an open batch had better wait for more requests than end with its round.</summary>
+        public bool MayLinger() =>
+            _lane.Underway is >= BusyMin and var underway
+            && Count < underway
+            && owner.Time.GetElapsedTime(_lingersSince ??= owner.Time.GetTimestamp()) < LingerMax;
+
         /// <summary>Carries out the requests of an open batch.</summary>
         public void Close()
         {
-            _open![(int)Kind] = null;
-            using (GatheredWrites.Pause()) // these are gathered already
-            {
-                _ = RunAsync();
-            }
+            _lane.Open = null;
+            _ = RunAsync();
         }
 
         private async Unawaited RunAsync()
         {
+            _lane.Count(Count);
             try
             {
                 var ending = requests.EndAsync();
@@ -145,6 +220,10 @@ internal sealed class SharedBatches(ToystoreNode node)
             {
                 (_ended ??= new TaskCompletionSource()).SetException(problem);
                 return; // it is not used again
+            }
+            finally
+            {
+                _lane.Count(-Count);
             }
 
             _ended?.SetResult();

@@ -22,8 +22,8 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
             },
             Writes("set", -3, new SetCommand(store).RunAsync),
             Writes("setnx", 3, SetIfAbsentAsync),
-            Writes("setex", 4, (session, request) => SetExpiringAsync(session, request, isSeconds: true)),
-            Writes("psetex", 4, (session, request) => SetExpiringAsync(session, request, isSeconds: false)),
+            Writes("setex", 4, SetExpiringAsync),
+            Writes("psetex", 4, SetExpiringAsync),
             Writes("getset", 3, SwapAsync),
             Writes("getdel", 2, TakeAsync),
             Writes("getex", -2, GetAndExpireAsync),
@@ -139,16 +139,11 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
         return problem ?? Reply.Of(result is not null);
     }
 
-    private async ValueTask<Reply> SetExpiringAsync(RespSession session, RespRequest request, bool isSeconds)
+    private async ValueTask<Reply> SetExpiringAsync(RespSession session, RespRequest request)
     {
-        if (!request.TryInteger(2, out var amount))
+        if (Expiry.MomentOfSetEx(request, store.Now, out var problem) is not { } moment)
         {
-            return Errors.NotAnInteger;
-        }
-
-        if (amount <= 0 || !Expiry.TryMoment(amount, isSeconds, isFromNow: true, store.Now, out var moment))
-        {
-            return Errors.ExpireTime(isSeconds ? "setex" : "psetex");
+            return problem!;
         }
 
         return request.TryKey(1, out var key) ? await store.SetAsync(session, key, Taken(request, 3, moment)) ?? Reply.Ok : Errors.BadKey;

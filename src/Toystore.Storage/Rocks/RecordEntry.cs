@@ -7,7 +7,7 @@ namespace Toystore.Storage.Rocks;
 internal unsafe struct RecordEntry
 {
     private const int GrowthBytes = 8; // a record gets that much longer when its slot has a floor
-    private const int OverheadBytes = 48; // in the allocator and the index
+    private const int OverheadBytes = 40; // in the allocator and the index
 
     public RecordEntry* Newer;
     public RecordEntry* NextUnsaved;
@@ -57,27 +57,6 @@ internal unsafe struct RecordEntry
 internal readonly ref struct RecordName(scoped in StoreKey key)
 {
     public readonly ReadOnlySpan<byte> Key = key.Key.Span;
-    public readonly int Hash = key.Key.GetHashCode();
+    public readonly int Hash = SecretHash.Of(key.Key.Span);
     public readonly ushort Slot = key.Slot.Index;
-
-    /// <summary>Creates sets of the addresses of entries that can be searched by name.</summary>
-    public static HashSet<nint>.AlternateLookup<RecordName>[] CreateIndex(int parts)
-    {
-        var comparer = new Comparer();
-        return [.. Enumerable.Range(0, parts).Select(_ => new HashSet<nint>(comparer).GetAlternateLookup<RecordName>())];
-    }
-
-    private sealed unsafe class Comparer : IEqualityComparer<nint>, IAlternateEqualityComparer<RecordName, nint>
-    {
-        public bool Equals(nint x, nint y) => x == y;
-
-        public int GetHashCode(nint obj) => ((RecordEntry*)obj)->Hash;
-
-        public bool Equals(RecordName alternate, nint other) =>
-            ((RecordEntry*)other)->Slot == alternate.Slot && alternate.Key.SequenceEqual(((RecordEntry*)other)->Key);
-
-        public int GetHashCode(RecordName alternate) => alternate.Hash;
-
-        public nint Create(RecordName alternate) => throw new NotSupportedException("Entries are added by their addresses.");
-    }
 }

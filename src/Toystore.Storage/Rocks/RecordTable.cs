@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
@@ -21,12 +23,12 @@ internal sealed unsafe class RecordTable(long bytesMax)
     /// <summary>The largest length of a key and its record together.</summary>
     public const int RecordBytesMax = 4 << 10;
 
-    private const int PartBits = 8; // of the index, so that it grows in small steps
+    private const int PrefetchedAtOnce = 32;
     private const int TurnsMax = 64; // records that one eviction passes over
 
     // Guards all fields below, and the entries.
     private readonly Lock _lock = new();
-    private readonly HashSet<nint>.AlternateLookup<RecordName>[] _index = RecordName.CreateIndex(1 << PartBits);
+    private readonly RecordIndex _index = new();
     private readonly SlotState[] _slots = new SlotState[Slot.Count];
     private readonly List<nint> _saving = [];
     private RecordEntry* _oldest;
@@ -34,6 +36,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private long _bytes;
     private long _unsavedBytes;
     private bool _isPaused;
+    private bool _hasEras; // false until a slot is outdated, so that a read need not look at the state of its slot
 
     /// <summary>The memory in use, in bytes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -67,10 +70,10 @@ internal sealed unsafe class RecordTable(long bytesMax)
         var name = new RecordName(key);
         lock (_lock)
         {
-            since = _slots[name.Slot].Writes;
-            var entry = Find(name);
+            var entry = _index.Find(name);
             if (!IsValid(entry))
             {
+                since = _slots[name.Slot].Writes;
                 return false;
             }
 
@@ -78,6 +81,29 @@ internal sealed unsafe class RecordTable(long bytesMax)
             length = entry->Length;
             _ = entry->Record.TryCopyTo(into);
             return true;
+        }
+    }
+
+    /// <summary>Fetches the entries of those keys that belong to a shard into the processor's cache.</summary>
+    [SkipLocalsInit]
+    public void Prefetch(ReadOnlySpan<Key> keys, ShardShare share)
+    {
+        Span<int> hashes = stackalloc int[PrefetchedAtOnce];
+        for (var next = 0; next < keys.Length; )
+        {
+            var count = 0;
+            for (; next < keys.Length && count < hashes.Length; next++)
+            {
+                if (share.Shards == 1 || share.Has(Slot.Of(keys[next])))
+                {
+                    hashes[count++] = SecretHash.Of(keys[next].Span);
+                }
+            }
+
+            lock (_lock)
+            {
+                _index.Prefetch(hashes[..count]);
+            }
         }
     }
 
@@ -116,6 +142,12 @@ internal sealed unsafe class RecordTable(long bytesMax)
     {
         lock (_lock)
         {
+            // A loop of its own, so that the processor waits for the states of many slots at the same time.
+            foreach (ref readonly var change in changes)
+            {
+                _slots[change.Key.Slot.Index].Writes += change.Key.Area == StoreArea.Data ? 1 : 0;
+            }
+
             foreach (ref readonly var change in changes)
             {
                 if (change.Key.Area != StoreArea.Data || !share.Has(change.Key.Slot))
@@ -124,14 +156,13 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 }
 
                 var name = new RecordName(change.Key);
-                _slots[name.Slot].Writes++;
                 if (change.Delete || Suits(change))
                 {
                     Put(name, change.Bytes.Span, areSaved);
                 }
                 else
                 {
-                    Remove(Find(name));
+                    Remove(_index.Find(name));
                 }
             }
         }
@@ -148,7 +179,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 Remove(entry);
             }
 
-            state.Outdate();
+            Outdate(ref state);
         }
     }
 
@@ -159,7 +190,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         {
             foreach (ref var state in _slots.AsSpan())
             {
-                state.Outdate();
+                Outdate(ref state);
             }
         }
     }
@@ -174,10 +205,10 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 NativeMemory.Free(TakeOldest());
             }
 
-            Array.ForEach(_index, static part => part.Set.Clear());
+            _index.Clear();
             foreach (ref var state in _slots.AsSpan())
             {
-                state.Outdate();
+                Outdate(ref state);
                 state.Unsaved = null;
             }
 
@@ -233,15 +264,14 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
     }
 
-    private ref HashSet<nint>.AlternateLookup<RecordName> PartOf(int hash) => ref _index[hash >>> (32 - PartBits)];
+    private bool IsValid(RecordEntry* entry) =>
+        entry is not null && (entry->IsUnsaved || !_hasEras || entry->Era == _slots[entry->Slot].Era);
 
-    private RecordEntry* Find(RecordName name) => PartOf(name.Hash).TryGetValue(name, out var entry) ? (RecordEntry*)entry : null;
+    private void Outdate(ref SlotState state) => (state.Writes, state.Era, _hasEras) = (state.Writes + 1, state.Era + 1, true);
 
-    private bool IsValid(RecordEntry* entry) => entry is not null && (entry->IsUnsaved || entry->Era == _slots[entry->Slot].Era);
-
-    private void Put(RecordName name, ReadOnlySpan<byte> record, bool isSaved)
+    private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved)
     {
-        var entry = Find(name);
+        var entry = _index.Find(name);
         if (entry is null || entry->Room < record.Length || (isSaved && entry->IsUnsaved))
         {
             Remove(entry);
@@ -252,7 +282,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
             entry = RecordEntry.Allocate(name, record.Length);
             _bytes += entry->Cost;
-            PartOf(name.Hash).Set.Add((nint)entry);
+            _index.Add(entry);
             AddNewest(entry);
         }
 
@@ -282,7 +312,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         if (entry is not null && !entry->IsRemoved)
         {
             entry->IsRemoved = true;
-            PartOf(entry->Hash).Set.Remove((nint)entry);
+            _index.Remove(entry);
         }
     }
 
@@ -339,7 +369,5 @@ internal sealed unsafe class RecordTable(long bytesMax)
         public RecordEntry* Unsaved; // the first of a list
         public int Writes;
         public int Era; // saved records of an earlier era are forgotten
-
-        public void Outdate() => (Writes, Era) = (Writes + 1, Era + 1);
     }
 }

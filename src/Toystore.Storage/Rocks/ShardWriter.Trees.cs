@@ -35,6 +35,11 @@ internal sealed partial class ShardWriter
 
         foreach (ref readonly var change in request.Batch.Changes)
         {
+            _trees.Touch(change.Key.Slot);
+        }
+
+        foreach (ref readonly var change in request.Batch.Changes)
+        {
             if (change.Tree != default && _share.Has(change.Key.Slot))
             {
                 _trees.Apply(change.Tree);

@@ -12,7 +12,10 @@ internal static class BatchMutations
     private const string Router = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Writes = "src/Toystore.Node/Requests/BatchedWrites.cs";
     private const string Many = "src/Toystore.Node/PeerService.Many.cs";
-    private const string Group = "src/Toystore.Node/Copies/CopyWriter.Group.cs";
+    private const string Group = "src/Toystore.Node/Copies/Replica.Group.cs";
+    private const string Rules = "src/Toystore.Node/Copies/CopyRules.cs";
+    private const string Plain = "src/Toystore.Core/Versions/PlainContainer.cs";
+    private const string Current = "src/Toystore.Node/Cluster/CurrentCluster.cs";
     private const string Turns = "src/Toystore.Node/Copies/KeyTurns.cs";
     private const string Reading = "src/Toystore.Node/Copies/Replica.Reading.cs";
 
@@ -23,35 +26,37 @@ internal static class BatchMutations
             new(
                 "batch-takes-no-turns",
                 "A batch writes a key although another change of it has the turn.",
-                new Edit(Turns, "if (found.Taken)", "if (found.Taken && !IsPlanted)")
+                new Edit(Turns, "turn = TurnOf(place); if (turn.Taken)", "turn = TurnOf(place); if (turn.Taken && !IsPlanted)")
             ),
             new(
                 "batch-forgets-what-is-underway",
                 "A write of a batch builds on what the disk holds, not on what is on its way there.",
-                new Edit(Turns, "(turn, latest) = (found, found.Latest);", "(turn, latest) = (found, IsPlanted ? null : found.Latest);")
+                new Edit(
+                    Turns,
+                    "(turn.Taken, latest) = (true, turn.Latest);",
+                    "(turn.Taken, latest) = (true, IsPlanted ? null : turn.Latest);"
+                )
             ),
             new(
                 "batch-leaves-turns-early",
                 "The turns of a batch are given up before its writes are handed to the store.",
                 new Edit(
                     Group,
-                    "            var areOver = true;\n",
+                    "var areOver = true;",
                     """
-                                foreach (ref var member in CollectionsMarshal.AsSpan(_members))
-                                {
-                                    member.Number = IsPlanted ? writer.Turns.Leave(member.Turn, member.Part >= 0 ? member.Next : null) : 0;
-                                }
+                    foreach (ref var member in CollectionsMarshal.AsSpan(_members)[..(IsPlanted ? Count : 0)])
+                    {
+                        Leave(ref member, default);
+                    }
 
-                                var areOver = true;
-
+                    var areOver = true;
                     """
                 ),
                 new Edit(
                     Group,
-                    "member.WasHandedOver = member.Part >= 0 && !(",
-                    "member.WasHandedOver = member.Part >= 0 && !(!IsPlanted && "
-                ),
-                new Edit(Group, "member.Number = writer.Turns.Leave(", "member.Number = IsPlanted ? member.Number : writer.Turns.Leave(")
+                    "Leave(ref member, CollectionsMarshal.AsSpan(_parts)[member.Part]);",
+                    "if (!IsPlanted) { Leave(ref member, CollectionsMarshal.AsSpan(_parts)[member.Part]); }"
+                )
             )
             {
                 MayEscape = $"{OneThread}: OnlyCopyBatchTests has a store that looks",
@@ -62,12 +67,12 @@ internal static class BatchMutations
                 new Edit(
                     Group,
                     "            if (_members.Count == 0)\n            {\n                return default;\n            }\n",
-                    "            if (_members.Count == 0)\n            {\n                return default;\n            }\n\n            if (IsPlanted)\n            {\n                writer.Rules.Marks?.Leave(_phase);\n            }\n"
+                    "            if (_members.Count == 0)\n            {\n                return default;\n            }\n\n            if (IsPlanted)\n            {\n                replica.Rules.Marks?.Leave(_phase);\n            }\n"
                 ),
                 new Edit(
                     Group,
-                    "            writer.Rules.Marks?.Leave(_phase);\n            if (!areOver)",
-                    "            if (!IsPlanted)\n            {\n                writer.Rules.Marks?.Leave(_phase);\n            }\n\n            if (!areOver)"
+                    "            replica.Rules.Marks?.Leave(_phase);\n            if (!areOver)",
+                    "            if (!IsPlanted)\n            {\n                replica.Rules.Marks?.Leave(_phase);\n            }\n\n            if (!areOver)"
                 )
             )
             {
@@ -86,12 +91,7 @@ internal static class BatchMutations
                     "AwaitsValues) = (null, null, null, false);",
                     "AwaitsValues) = (IsPlanted ? _cluster : null, null, null, false);"
                 ),
-                new Edit(Batch, "Since = _cluster.Topology.SinceOf(slot)", "Since = IsPlanted ? 0 : _cluster.Topology.SinceOf(slot)"),
-                new Edit(
-                    Batch,
-                    "parts.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot))",
-                    "parts.Cluster.IsSince(slot, IsPlanted ? 0 : _cluster.Topology.SinceOf(slot))"
-                )
+                new Edit(Current, "ReferenceEquals(_now, begun) ? 0", "IsPlanted || ReferenceEquals(_now, begun) ? 0")
             ),
             new(
                 "batch-reads-before-settling",
@@ -105,22 +105,12 @@ internal static class BatchMutations
             new(
                 "batch-writes-old-owner-only",
                 "A batch writes a slot that moves at the only owner that answers reads.",
-                new Edit(
-                    Batch,
-                    "_cluster.Ring.AllOwners(slot) is [var only]",
-                    "(IsPlanted ? _cluster.Ring.Owners(slot) : _cluster.Ring.AllOwners(slot)) is [var only]"
-                ),
-                new Edit(
-                    Batch,
-                    "return _cluster.Topology.StageOf(slot) == MoveStage.Settled;",
-                    "return IsPlanted || _cluster.Topology.StageOf(slot) == MoveStage.Settled;"
-                )
+                new Edit(Batch, "return _cluster.Ring.IsSettled(slot);", "return IsPlanted || _cluster.Ring.IsSettled(slot);")
             ),
             new(
                 "batch-writes-anywhere",
                 "A batch writes a key that has one copy at a node that does not own it.",
-                new Edit(Batch, "&& only == _cluster.Self", "&& (IsPlanted || only == _cluster.Self)"),
-                new Edit(Batch, "if (_cluster!.PositionOfSelf(slot) < 0)", "if (_cluster!.PositionOfSelf(slot) < 0 && !IsPlanted)")
+                new Edit(Batch, "ToArray()); if (!_cluster!.Owns(slot))", "ToArray()); if (!_cluster!.Owns(slot) && !IsPlanted)")
             ),
             new(
                 "batch-lost-is-not-done",
@@ -146,8 +136,8 @@ internal static class BatchMutations
                 "A write of a batch that failed is answered as done.",
                 new Edit(
                     Group,
-                    "this[int index] => _members[index].Outcome;",
-                    "this[int index] => IsPlanted && _members[index].Outcome == StoreWrite.Failed ? StoreWrite.Done : _members[index].Outcome;"
+                    "this[int index] => CollectionsMarshal",
+                    "this[int index] => IsPlanted && _members[index].Outcome == StoreWrite.Failed ? StoreWrite.Done : CollectionsMarshal"
                 )
             ),
             new(
@@ -160,13 +150,8 @@ internal static class BatchMutations
                 "A write of a batch that the store refused is answered as unknown.",
                 new Edit(
                     Group,
-                    "            End();\n            return default;",
-                    "            End();\n            foreach (ref var member in CollectionsMarshal.AsSpan(_members))\n            {\n                member.Outcome = IsPlanted && IsRefusal(member.Outcome) ? StoreWrite.Failed : member.Outcome;\n            }\n\n            return default;"
-                ),
-                new Edit(
-                    Group,
-                    "            }\n\n            End();\n        }",
-                    "            }\n\n            End();\n            foreach (ref var member in CollectionsMarshal.AsSpan(_members))\n            {\n                member.Outcome = IsPlanted && IsRefusal(member.Outcome) ? StoreWrite.Failed : member.Outcome;\n            }\n        }"
+                    "var outcome = CollectionsMarshal.AsSpan(_parts)[member.Part].Outcome;",
+                    "var outcome = IsPlanted && IsRefusal(_parts[member.Part].Outcome) ? StoreWrite.Failed : _parts[member.Part].Outcome;"
                 )
             )
             {
@@ -175,7 +160,7 @@ internal static class BatchMutations
             new(
                 "batch-failure-keeps-actor",
                 "A node goes on under the same actor when a write of a batch could not be stored.",
-                new Edit(Group, "member.Changed.Newest, member.Trace);", "IsPlanted ? default : member.Changed.Newest, member.Trace);")
+                new Edit(Group, "outcome, member.Newest, member.Trace)", "outcome, IsPlanted ? default : member.Newest, member.Trace)")
             )
             {
                 MayEscape =
@@ -202,7 +187,7 @@ internal static class BatchMutations
             new(
                 "batch-answers-from-incomplete",
                 "A record that lacks something answers the reads of a batch.",
-                new Edit(Reading, "|| flags != RecordFlags.None", "|| (flags != RecordFlags.None && !IsPlanted)")
+                new Edit(Reading, "&& flags == RecordFlags.None", "&& (flags == RecordFlags.None || IsPlanted)")
             )
             {
                 MayEscape =
@@ -221,6 +206,34 @@ internal static class BatchMutations
                 "batch-asks-for-no-last",
                 "A write of a batch gets its dot whatever the other owners hold.",
                 new Edit(Writes, "Last = last.Dot", "Last = IsPlanted ? default : last.Dot")
+            ),
+            new(
+                "batch-forgets-its-own-write",
+                "The second write of a key in a batch builds on what the disk holds, not on the first.",
+                new Edit(Group, "_earlier >= 0 ? PlainContainer.TryRead(", "_earlier >= 0 && !IsPlanted ? PlainContainer.TryRead(")
+            ),
+            new(
+                "batch-first-of-two-is-done",
+                "The first of two writes of a key in a batch is answered as done, whatever becomes of the second.",
+                new Edit(
+                    Group,
+                    "? members[member.ReplacedBy].Outcome",
+                    "? (IsPlanted ? StoreWrite.Done : members[member.ReplacedBy].Outcome)"
+                )
+            ),
+            new(
+                "batch-hides-what-is-underway",
+                "A write of a batch that the store has not answered yet is hidden from the next change of its key.",
+                new Edit(
+                    Group,
+                    "Turns.Leave(member.Turn, next);",
+                    "Turns.Leave(member.Turn, IsPlanted && next is not null ? new HeldContainer(Container.Empty, false) : next);"
+                )
+            ),
+            new(
+                "batch-loses-the-expiry",
+                "A value that a batch writes never expires.",
+                new Edit(Rules, "write.Value.Length, write.ExpiresAt);", "write.Value.Length, IsPlanted ? null : write.ExpiresAt);")
             ),
             new(
                 "batch-needs-one-owner",
@@ -251,7 +264,7 @@ internal static class BatchMutations
             new(
                 "many-are-judged-as-one",
                 "Of writes that arrive together, those of slots that have changed since are stored as well.",
-                new Edit(Many, "owns: true, out var since) is not null", "owns: true, out var since) is not null && !IsPlanted")
+                new Edit(Many, "owns: true) is not null", "owns: true) is not null && !IsPlanted")
             )
             {
                 MayEscape =
@@ -271,9 +284,18 @@ internal static class BatchMutations
                 new Edit(Writes, "held.Digest == digest", "(held.Digest == digest || IsPlanted)")
             ),
             new(
-                "batch-replaces-nothing",
-                "A write of a batch comes to stand beside the value that it is to replace.",
-                new Edit(Writes, "CoversHeld = Plain.Replaces", "CoversHeld = Plain.Replaces && !IsPlanted")
+                "batch-merge-drops-unseen",
+                "A write of a batch that arrives at another owner replaces a value there that it has not seen.",
+                new Edit(Plain, "(HasVersion && !theirs.Covers(_dot))", "(HasVersion && !theirs.Covers(_dot) && !IsPlanted)")
+            ),
+            new(
+                "batch-merge-takes-stale",
+                "A write of a batch that arrives late replaces the value that has replaced it.",
+                new Edit(
+                    Rules,
+                    "&& held.TryMerge(incoming);",
+                    "&& (held.TryMerge(incoming) || (IsPlanted && held.View.Covers(incoming.Dot) && (held = incoming).HasVersion));"
+                )
             ),
         }.Select(mutation => mutation with { From = (int)Shape.FirstReplacingTogether }),
     ];

@@ -39,11 +39,7 @@ internal static class LevelMutations
                     "Math.Max(Topology.SinceOf(slot), Topology.Level.Since)",
                     "Math.Max(Topology.SinceOf(slot), IsPlanted ? 0 : Topology.Level.Since)"
                 ),
-                new Edit(
-                    Current,
-                    "container.Level <= _now.Topology.Level.Number",
-                    "IsPlanted || container.Level <= _now.Topology.Level.Number"
-                )
+                new Edit(Current, "level <= _now.Topology.Level.Number", "IsPlanted || level <= _now.Topology.Level.Number")
             ),
             new(
                 "old-connections-stay",

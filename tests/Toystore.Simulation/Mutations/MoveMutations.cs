@@ -147,8 +147,8 @@ internal static class MoveMutations
                 ),
                 new Edit(
                     "src/Toystore.Node/Copies/KeyTurns.cs",
-                    "if (_bar is { } bar && !_turns.Keys.Any(bar.Covers))",
-                    "if (_bar is { } bar && (IsPlanted || !_turns.Keys.Any(bar.Covers)))"
+                    "if (_bar is { } bar && !IsAnyUnder(bar))",
+                    "if (_bar is { } bar && (IsPlanted || !IsAnyUnder(bar)))"
                 )
             )
             {

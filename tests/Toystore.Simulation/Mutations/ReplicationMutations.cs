@@ -75,8 +75,8 @@ internal static class ReplicationMutations
             ),
             new Edit(
                 Rules,
-                "if (seen[actor] > seen.Floor && seen[actor] > current.Context[actor])",
-                "if (!IsPlanted && seen[actor] > seen.Floor && seen[actor] > current.Context[actor])"
+                "if (seen[actor] > seen.Floor && seen[actor] > current[actor])",
+                "if (!IsPlanted && seen[actor] > seen.Floor && seen[actor] > current[actor])"
             )
         ),
         new(

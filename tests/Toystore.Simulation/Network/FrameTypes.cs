@@ -35,5 +35,5 @@ internal static class FrameTypes
     /// taken although the first was refused.
     /// </summary>
     public static bool IsIdempotent(this FrameType type) =>
-        type is not (FrameType.CoordinateWrite or FrameType.Store) && !type.IsOfConnection();
+        type is not (FrameType.CoordinateWrite or FrameType.Store or FrameType.StorePlain) && !type.IsOfConnection();
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Requests;
@@ -17,7 +16,10 @@ internal sealed class PlainConnection(History history, TimeSpan patience)
     private readonly WriteOptions _writing = new() { Timeout = patience };
     private RequestBatch? _batch; // used again, as long as it is of the same process
 
-    /// <summary>Carries out requests of different keys in the node. Each has ended when this has, unless the process ends first.</summary>
+    /// <summary>
+    /// Carries out requests in the node, none of which reads a key that another one writes. Each has ended when this has, unless the
+    /// process ends first.
+    /// </summary>
     public async ValueTask<bool> CarryOutAsync(NodeEngine engine, IReadOnlyList<Operation> requests)
     {
         // Nothing may be awaited before the batch has been ended.
@@ -31,7 +33,7 @@ internal sealed class PlainConnection(History history, TimeSpan patience)
             {
                 reads.Add((read, shown));
             }
-            else if (request is WriteOp write && batch.TryWrite(write.Key, write.Payload!.Value))
+            else if (request is WriteOp write && batch.TryWrite(write.Key, write.Payload!.Value, write.ExpiresAt))
             {
                 writes.Add(write);
             }
@@ -80,12 +82,12 @@ internal sealed class PlainConnection(History history, TimeSpan patience)
             _ = request is ReadOp read ? history.End(read, (ReadOutcome?)outcome) : history.End((WriteOp)request, (WriteOutcome?)outcome)
         );
 
-    private static bool TryRead(RequestBatch batch, Key key, [NotNullWhen(true)] out ReadOutcome? shown)
+    private static bool TryRead(RequestBatch batch, Key key, out ReadOutcome shown)
     {
-        Span<byte> value = stackalloc byte[RequestBatch.ValueBytesMax];
-        var isRead = batch.TryRead(key, value, out var length);
-        shown = isRead ? OutcomeOf(length < 0 ? default(ReadOnlyMemory<byte>?) : value[..length].ToArray()) : null;
-        return isRead;
+        Span<byte> buffer = stackalloc byte[RequestBatch.ValueBytesMax];
+        var read = batch.TryRead(key, buffer, out var value);
+        shown = OutcomeOf(read == BatchRead.Found ? buffer[value].ToArray() : default(ReadOnlyMemory<byte>?));
+        return read != BatchRead.NotTaken;
     }
 
     private static ReadOutcome OutcomeOf(ReadOnlyMemory<byte>? value) =>
@@ -96,7 +98,7 @@ internal sealed class PlainConnection(History history, TimeSpan patience)
             history,
             request,
             request is WriteOp write
-                ? await engine.Store.PutAsync(write.Key, new Value(write.Payload!.Value), _writing)
+                ? await engine.Store.PutAsync(write.Key, new Value(write.Payload!.Value, null, write.ExpiresAt), _writing)
                 : await engine.Store.GetAsync(request.Key, _reading)
         );
 }

@@ -105,10 +105,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
                     : null,
         };
         var payload = isDelete ? null : History.Payload(name, PickSize());
-        var expires =
-            payload is not null && chance.Hits(Plan.Expires)
-                ? cluster.WallClock(node) + chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(3))
-                : (DateTimeOffset?)null;
+        var expires = payload is null ? null : PickExpiry(node);
         var encoding =
             payload is not null && Plan.Encoded > 0 && cluster.KnowsEncodings(node) && chance.Hits(Plan.Encoded)
                 ? ReleaseBefore.ContentEncoding
@@ -164,7 +161,8 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         return Task.WhenAll(requests);
     }
 
-    // Different keys: a connection ends what it has begun before it uses a key again. Most are of one owner, and that is asked.
+    // A connection ends what it has begun before it uses a key again, but connections that share a batch may write the same key. Most keys
+    // are of one owner, and that is asked.
     private async Task TogetherAsync(int node, Key key)
     {
         var keys = workload.Keys.Where(each => cluster.Ring.Topology.PolicyFor(each) != ConflictPolicy.Siblings).ToList();
@@ -191,6 +189,10 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
                     ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.Patience * 2 })
                     : BeginPlainWrite(node, next)
             );
+            if (requests[^1] is WriteOp && chance.Hits(0.1))
+            {
+                requests.Add(BeginPlainWrite(node, next));
+            }
         }
 
         if (!_connections.TryGetValue(node, out var connection))
@@ -210,8 +212,11 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     {
         var name = workload.NewName().Name;
         var options = new WriteOptions { Timeout = Plan.Patience * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
-        return History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null);
+        return History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, PickExpiry(node));
     }
+
+    private DateTimeOffset? PickExpiry(int node) =>
+        chance.Hits(Plan.Expires) ? cluster.WallClock(node) + chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(3)) : null;
 
     private bool Replaces(Key key) => cluster.Ring.Topology.PolicyFor(key) == ConflictPolicy.Replace;
 

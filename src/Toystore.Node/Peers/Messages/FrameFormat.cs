@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 5; // 1 and 2 are released: they do not change any more
+    public const ushort VersionMax = 6; // 1 and 2 are released: they do not change any more
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -54,8 +54,8 @@ internal static class FrameFormat
     /// <summary>The first version that has the policy `replace` (<see cref="ClusterLevel.OfReplacing"/>).</summary>
     public const ushort VersionOfReplacing = 5;
 
-    /// <summary>The first version that has <see cref="PeerRequest.Many"/>.</summary>
-    public const ushort VersionOfMany = 5;
+    /// <summary>The first version that is sent batches: <see cref="PeerRequest.Many"/>, and <see cref="PeerRequest.StorePlain"/>.</summary>
+    public const ushort VersionOfBatches = 6;
 
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
@@ -168,6 +168,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerRequest.AskChannels"/>.</summary>
     AskChannels = 24,
+
+    /// <summary><see cref="PeerRequest.StorePlain"/>.</summary>
+    StorePlain = 25,
 
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,

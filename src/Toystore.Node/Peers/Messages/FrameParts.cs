@@ -27,6 +27,14 @@ internal static class FrameParts
         return from.HasFailed ? 0 : (int)length;
     }
 
+    /// <summary>Reads the number of messages that travel together, 16 bits. Fails if fewer bytes are left.</summary>
+    public static int Parts(this ref ByteReader from)
+    {
+        var count = from.U16();
+        from.Require(count <= from.Left);
+        return from.HasFailed ? 0 : count;
+    }
+
     public static ReadOnlyMemory<byte> Bytes(this ref ByteReader from) => from.Memory(from.Length(bytesEach: 1));
 
     public static string Text(this ref ByteReader from)

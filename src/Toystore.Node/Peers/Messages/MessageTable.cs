@@ -32,7 +32,8 @@ internal static class MessageTable
         new(FrameType.ScanNames, PeerRequest.ScanNames.Parse),
         new(FrameType.ReadValue, PeerRequest.ReadValue.Parse),
         new(FrameType.Publish, PeerRequest.Publish.Parse) { KeepsBytes = true },
-        new(FrameType.AskChannels, PeerRequest.AskChannels.Parse)
+        new(FrameType.AskChannels, PeerRequest.AskChannels.Parse),
+        new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true }
     );
 
     private static readonly Row<PeerReply>?[] Replies = ByType<PeerReply>(

@@ -154,17 +154,29 @@ internal abstract record PeerReply
     }
 
     /// <summary>The answers to <see cref="PeerRequest.Many"/>, in the order of the requests.</summary>
-    public sealed record Many(IReadOnlyList<PeerReply> Each) : PeerReply
+    public sealed record Many(PeerReply[] Each) : PeerReply
     {
         internal override FrameType Type => FrameType.TellMany;
 
-        internal override long PayloadBound => Each.Sum(static reply => 1 + 16 + reply.PayloadBound);
+        internal override long PayloadBound
+        {
+            get
+            {
+                var bound = 0L;
+                foreach (var reply in Each)
+                {
+                    bound += 1 + 16 + reply.PayloadBound;
+                }
 
-        internal override bool HasContentEncoding => Each.Any(static reply => reply.HasContentEncoding);
+                return bound;
+            }
+        }
+
+        internal override bool HasContentEncoding => Array.Exists(Each, static reply => reply.HasContentEncoding);
 
         internal override void Write(FrameWriter to)
         {
-            to.U16((ushort)Each.Count);
+            to.U16((ushort)Each.Length);
             foreach (var reply in Each)
             {
                 to.U8((byte)reply.Type);
@@ -174,8 +186,8 @@ internal abstract record PeerReply
 
         internal static PeerReply? Parse(ref ByteReader from)
         {
-            var each = new List<PeerReply>();
-            for (var left = from.U16(); left > 0 && !from.HasFailed; left--)
+            var each = new PeerReply[from.Parts()];
+            for (var index = 0; index < each.Length; index++)
             {
                 var type = (FrameType)from.U8();
                 if (type == FrameType.TellMany || MessageTable.Reply(type)?.Read(ref from) is not { } reply)
@@ -183,7 +195,7 @@ internal abstract record PeerReply
                     return null;
                 }
 
-                each.Add(reply);
+                each[index] = reply;
             }
 
             return new Many(each);

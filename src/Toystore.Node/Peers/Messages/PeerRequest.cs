@@ -40,7 +40,7 @@ internal abstract record PeerRequest
     /// <summary>Writes the payload.</summary>
     internal virtual void Write(FrameWriter to) { }
 
-    /// <summary>A request that consists of a key.</summary>
+    /// <summary>A request that begins with a key, and mostly consists of it.</summary>
     internal abstract record OfKey(Key Key) : PeerRequest
     {
         internal override long PayloadBound => Key.Length;
@@ -216,22 +216,65 @@ internal abstract record PeerRequest
     }
 
     /// <summary>
-    /// Requests about one key each that travel together: <see cref="ReadValue"/>, <see cref="ReadDigest"/>, <see cref="ReadLast"/>, <see
-    /// cref="Store"/> and <see cref="CoordinateWrite"/>. Each is judged by itself. Answered by <see cref="PeerReply.Many"/>.
+    /// Brings a new write of a batch to an owner, as the bytes of a container with one version: a <see cref="Store"/> for which neither
+    /// side has to create that container. For receivers that know <see cref="Many"/>.
     /// </summary>
-    public sealed record Many(IReadOnlyList<PeerRequest> Each) : PeerRequest
+    public sealed record StorePlain(Key Key, ReadOnlyMemory<byte> Container, Durability Durability) : OfKey(Key)
     {
-        internal override FrameType Type => FrameType.AskMany;
+        internal override FrameType Type => FrameType.StorePlain;
 
-        internal override long PayloadBound => Each.Sum(static request => 1 + 16 + request.PayloadBound);
+        internal override long PayloadBound => Key.Length + Container.Length;
 
-        internal override string? SpanName => Each[0].SpanName;
+        internal override string SpanName => "replica.write";
 
-        internal override bool HasContentEncoding => Each.Any(static request => request.HasContentEncoding);
+        /// <summary>Returns the same request in the general form; null if the bytes are not a container with one version.</summary>
+        public Store? ToStore() =>
+            ContainerCodec.TryRead(Container, out var container, out var length)
+            && length == Container.Length
+            && container.Siblings is [var only]
+                ? new Store(Key, container, Durability, TellHigher: false, Completes: false) { Newest = only.Dot }
+                : null;
 
         internal override void Write(FrameWriter to)
         {
-            to.U16((ushort)Each.Count);
+            to.Key(Key);
+            to.Bytes(Container.Span);
+            to.U8((byte)Durability);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from) =>
+            new StorePlain(from.Key(), from.Bytes(), (Durability)from.U8((int)Durability.Os));
+    }
+
+    /// <summary>
+    /// Requests about one key each that travel together: <see cref="ReadValue"/>, <see cref="ReadDigest"/>, <see cref="ReadLast"/>, <see
+    /// cref="StorePlain"/> and <see cref="CoordinateWrite"/>. Each is judged by itself. Answered by <see cref="PeerReply.Many"/>.
+    /// </summary>
+    public sealed record Many(PeerRequest[] Each) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskMany;
+
+        internal override long PayloadBound
+        {
+            get
+            {
+                var bound = 0L;
+                foreach (var request in Each)
+                {
+                    bound += 1 + 16 + request.PayloadBound;
+                }
+
+                return bound;
+            }
+        }
+
+        internal override string? SpanName => Each[0].SpanName;
+
+        internal override bool HasContentEncoding => Array.Exists(Each, static request => request.HasContentEncoding);
+
+        internal override void Write(FrameWriter to)
+        {
+            to.U16((ushort)Each.Length);
             foreach (var request in Each)
             {
                 to.U8((byte)request.Type);
@@ -241,8 +284,8 @@ internal abstract record PeerRequest
 
         internal static PeerRequest? Parse(ref ByteReader from)
         {
-            var each = new List<PeerRequest>();
-            for (var left = from.U16(); left > 0 && !from.HasFailed; left--)
+            var each = new PeerRequest[from.Parts()];
+            for (var index = 0; index < each.Length; index++)
             {
                 var type = (FrameType)from.U8();
                 if (
@@ -252,6 +295,7 @@ internal abstract record PeerRequest
                             or FrameType.ReadDigest
                             or FrameType.ReadLast
                             or FrameType.Store
+                            or FrameType.StorePlain
                             or FrameType.CoordinateWrite
                         )
                     || MessageTable.Request(type)!.Read(ref from) is not { } request
@@ -260,10 +304,10 @@ internal abstract record PeerRequest
                     return null;
                 }
 
-                each.Add(request);
+                each[index] = request;
             }
 
-            return each.Count > 0 ? new Many(each) : null;
+            return each.Length > 0 ? new Many(each) : null;
         }
     }
 
@@ -294,7 +338,7 @@ internal abstract record PeerRequest
         public static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins };
 
         /// <summary>True if the write may be carried out together with others.</summary>
-        public bool IsPlain => Options == Plain && Value is { ContentType: null, ContentEncoding: null, ExpiresAt: null };
+        public bool IsPlain => Options == Plain && Value is { ContentType: null, ContentEncoding: null };
 
         internal override FrameType Type => FrameType.CoordinateWrite;
 

@@ -29,9 +29,9 @@ public sealed class DotMintTests
         {
             var clock = new NodeClock(loop) { Ahead = TimeSpan.FromSeconds(4) };
             var mint = Create(clock);
-            var before = mint.Mint();
+            var before = mint.MintAbove(default, mint.Now);
             clock.Ahead = TimeSpan.FromSeconds(-4);
-            Assert.True(mint.Mint().Time > before.Time);
+            Assert.True(mint.MintAbove(default, mint.Now).Time > before.Time);
             return Task.CompletedTask;
         });
 
@@ -45,7 +45,7 @@ public sealed class DotMintTests
             var near = new Dot(new ActorId(new NodeId(2), 5), HybridTime.At(now + TimeSpan.FromSeconds(9)));
             var far = new Dot(new ActorId(new NodeId(3), 5), HybridTime.At(now + TimeSpan.FromSeconds(11)));
             mint.Observe(VersionVector.Of(near).Join(VersionVector.Of(far)));
-            var minted = mint.Mint();
+            var minted = mint.MintAbove(default, mint.Now);
             Assert.True(minted.Time > near.Time && minted.Time < far.Time);
             return Task.CompletedTask;
         });
@@ -70,10 +70,10 @@ public sealed class DotMintTests
         {
             var clock = new NodeClock(loop) { Ahead = TimeSpan.FromSeconds(4) };
             var mint = Create(clock);
-            var before = mint.Mint();
+            var before = mint.MintAbove(default, mint.Now);
             clock.Ahead = TimeSpan.Zero;
             mint.Abandon(mint.Actor, "a test");
-            Assert.True(mint.Mint().Time > before.Time);
+            Assert.True(mint.MintAbove(default, mint.Now).Time > before.Time);
             return Task.CompletedTask;
         });
 
@@ -82,7 +82,9 @@ public sealed class DotMintTests
     {
         var mint = Create(TimeProvider.System);
         var dots = await Task.WhenAll(
-            Enumerable.Range(0, 4).Select(_ => Task.Run(() => Enumerable.Range(0, 5000).Select(_ => mint.Mint()).ToList()))
+            Enumerable
+                .Range(0, 4)
+                .Select(_ => Task.Run(() => Enumerable.Range(0, 5000).Select(_ => mint.MintAbove(default, mint.Now)).ToList()))
         );
         Assert.Equal(20_000, dots.SelectMany(each => each).Distinct().Count());
     }

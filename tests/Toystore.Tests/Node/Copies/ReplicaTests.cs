@@ -74,15 +74,15 @@ public sealed class ReplicaTests
                 ).Stored;
                 await ExpectDigestAsync(replica);
                 await store.CorruptAsync(K);
-                Assert.False(replica.TryReadDigest(K, out ulong _, out bool _));
+                Assert.False(replica.TryReadDigest(StoreKey.Data(K), out ulong _, out Dot _, out bool _));
             }
         );
 
     private static async Task ExpectDigestAsync(Replica replica)
     {
-        Assert.True(replica.TryReadDigest(K, out var digest, out var unknowing));
+        Assert.True(replica.TryReadDigest(StoreKey.Data(K), out var digest, out var last, out var unknowing));
         var held = await replica.ReadAsync(K, default);
-        Assert.Equal((held.Container.Digest, held.Unknowing), (digest, unknowing));
+        Assert.Equal((held.Container.Digest, held.Container.LastWrite?.Dot ?? default, held.Unknowing), (digest, last, unknowing));
     }
 
     [Fact]
@@ -539,8 +539,9 @@ public sealed class ReplicaTests
 
     private static (bool IsRead, int Length) LastValue(Replica replica, Key key)
     {
-        Span<byte> value = stackalloc byte[1024];
-        return (replica.TryReadLastValue(key, default, value, out var length, out _), length);
+        Span<byte> buffer = stackalloc byte[1024];
+        var isRead = replica.TryReadLastValue(StoreKey.Data(key), default, buffer, out var value, out _);
+        return (isRead, value is { } range ? buffer[range].Length : -1);
     }
 
     // Were it a new actor at each write, the context of a key that nobody can give back would grow without end.

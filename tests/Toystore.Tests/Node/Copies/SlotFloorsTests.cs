@@ -38,7 +38,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
         var (again, mint, _) = await OpenAsync();
         Assert.Equal(At(7), again[S]);
         Assert.Equal(far, again[Other]);
-        Assert.True(mint.Mint().Time > far);
+        Assert.True(mint.MintAbove(default, mint.Now).Time > far);
     }
 
     [Fact]

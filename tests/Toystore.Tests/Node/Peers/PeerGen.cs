@@ -252,6 +252,10 @@ internal static class PeerGen
             }
     );
 
+    private static readonly Gen<PeerRequest> PlainStores = Gen.Select(Key, Bytes, Gen.Enum<Durability>(), (key, container, durability) =>
+        (PeerRequest)new PeerRequest.StorePlain(key, container, durability)
+    );
+
     // What may travel together.
     private static readonly Gen<PeerRequest> Parts = Gen.OneOf(
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
@@ -260,6 +264,7 @@ internal static class PeerGen
         ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadDigest(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
+        PlainStores,
         Gen.Select(Key, Containers, Gen.Enum<Durability>(), (key, container, durability) =>
             (PeerRequest)new PeerRequest.Store(key, container, durability, TellHigher: false, Completes: false)
         )
@@ -277,6 +282,7 @@ internal static class PeerGen
 
     public static readonly Gen<PeerRequest> Requests = Gen.OneOf(
         Parts.Array[1, 5].Select(each => (PeerRequest)new PeerRequest.Many(each)),
+        PlainStores,
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>

@@ -92,9 +92,9 @@ public sealed class ForwardedBatchTests
         var here = new List<string>();
         foreach (var key in keys)
         {
-            var value = new byte[RequestBatch.ValueBytesMax];
-            Assert.True(batch.TryRead(key, value, out var length));
-            here.Add(Encoding.UTF8.GetString(value, 0, Math.Max(0, length)));
+            var buffer = new byte[RequestBatch.ValueBytesMax];
+            Assert.NotEqual(BatchRead.NotTaken, batch.TryRead(key, buffer, out var value));
+            here.Add(Encoding.UTF8.GetString(buffer[value]));
         }
 
         await batch.EndAsync();

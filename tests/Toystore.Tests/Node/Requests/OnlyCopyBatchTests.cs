@@ -33,6 +33,66 @@ public sealed class OnlyCopyBatchTests
             }
         );
 
+    [Theory]
+    [InlineData(StoreWrite.Done, false)]
+    [InlineData(StoreWrite.Done, true)]
+    [InlineData(StoreWrite.Full, false)]
+    [InlineData(StoreWrite.Failed, true)]
+    public void Writes_of_one_key_build_on_each_other_and_end_alike(StoreWrite outcome, bool isLate) =>
+        Run(
+            async (cluster, batch) =>
+            {
+                var store = cluster.Nodes[0].Store;
+                store.Rule = written => written.Changes[0].Key.Area == StoreArea.Data ? outcome : StoreWrite.Done;
+                if (isLate)
+                {
+                    store.HoldWrites();
+                }
+
+                Assert.True(
+                    TryWrite(batch, "k", "1") && TryWrite(batch, "other", "x") && TryWrite(batch, "k", "2") && TryWrite(batch, "k", "3")
+                );
+                var ending = batch.EndAsync();
+                store.ReleaseWrites();
+                await ending;
+                var expected =
+                    outcome == StoreWrite.Done ? typeof(WriteOutcome.Done)
+                    : outcome == StoreWrite.Failed ? typeof(WriteOutcome.Unknown)
+                    : null;
+                Assert.All((int[])[0, 1, 2, 3], write => Assert.Equal(expected, batch.OutcomeOf(write)?.GetType()));
+                Assert.Equal(outcome == StoreWrite.Done ? "3" : "-", await cluster.ReadAsync(0, "k"));
+                store.Rule = static _ => StoreWrite.Done;
+                await cluster.PutAsync(0, "k", "its turn is free");
+            }
+        );
+
+    // A process that stands still may do so between the two, and the client may have written the key again since.
+    [Fact]
+    public void Writes_whose_time_has_passed_since_they_joined_are_not_begun() =>
+        Run(
+            async (cluster, batch) =>
+            {
+                Assert.True(TryWrite(batch, "k", "old"));
+                await cluster.PassAsync(2_100);
+                await batch.EndAsync();
+                Assert.IsType<WriteOutcome.NotDone>(batch.OutcomeOf(0));
+                Assert.Equal("-", await cluster.ReadAsync(0, "k"));
+            }
+        );
+
+    [Fact]
+    public void A_key_with_several_values_is_left_to_a_single_request() =>
+        Run(
+            async (cluster, batch) =>
+            {
+                await cluster.PutAsync(0, "k", "one");
+                await cluster.PutAsync(0, "k", "two");
+                Assert.True(TryWrite(batch, "k", "three"));
+                await batch.EndAsync();
+                Assert.Null(batch.OutcomeOf(0));
+            }
+        );
+
     [Fact]
     public void A_disk_that_hangs_keeps_nobody_waiting_for_longer_than_a_request_may_take() =>
         Run(
@@ -287,11 +347,14 @@ public sealed class OnlyCopyBatchTests
     // "-" if there is no value, "awaited" if another node is asked for it, null if the batch does not take the key.
     private static string? Read(RequestBatch batch, Key key)
     {
-        Span<byte> value = stackalloc byte[1024];
-        return !batch.TryRead(key, value, out var length) ? null
-            : length == RequestBatch.Awaited ? "awaited"
-            : length < 0 ? "-"
-            : Encoding.UTF8.GetString(value[..length]);
+        Span<byte> buffer = stackalloc byte[1024];
+        return batch.TryRead(key, buffer, out var value) switch
+        {
+            BatchRead.Found => Encoding.UTF8.GetString(buffer[value]),
+            BatchRead.Absent => "-",
+            BatchRead.Awaited => "awaited",
+            _ => null,
+        };
     }
 
     private static Container Decode(StoreBatch batch)

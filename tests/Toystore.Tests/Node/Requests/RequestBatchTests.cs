@@ -56,8 +56,9 @@ public sealed class RequestBatchTests
 
     private static string? Read(RequestBatch batch, string key)
     {
-        var value = new byte[100];
-        Assert.True(batch.TryRead(key, value, out var length));
-        return length < 0 ? null : System.Text.Encoding.UTF8.GetString(value, 0, length);
+        var buffer = new byte[100];
+        var read = batch.TryRead(key, buffer, out var value);
+        Assert.NotEqual(BatchRead.NotTaken, read);
+        return read == BatchRead.Found ? System.Text.Encoding.UTF8.GetString(buffer[value]) : null;
     }
 }

@@ -181,7 +181,7 @@ public sealed class SharedBatchTests
                 .Network.CallAsync(
                     cluster.Nodes[1].Id,
                     before.Epoch,
-                    new PeerRequest.Many([Store(same), Store(changed)]),
+                    new PeerRequest.Many([Store(cluster, same), Store(cluster, changed)]),
                     Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
                     CancellationToken.None
                 );
@@ -190,7 +190,32 @@ public sealed class SharedBatchTests
             Assert.IsType<PeerReply.StaleEpoch>(replies[1]);
         });
 
-    private static PeerRequest.Store Store(Key key) => new(key, Container.Empty, Durability.Fsync, TellHigher: false, Completes: false);
+    [Fact]
+    public void A_write_that_is_not_plain_after_all_is_stored_whole_and_nonsense_is_refused() =>
+        TestCluster.Run(async cluster =>
+        {
+            var reply = await cluster
+                .Nodes[0]
+                .Network.CallAsync(
+                    cluster.Nodes[1].Id,
+                    cluster.Nodes[0].Engine.Snapshot.Epoch,
+                    new PeerRequest.Many([Store(cluster, "k", "text/plain"), Store(cluster, "l") with { Container = new byte[3] }]),
+                    Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
+                    CancellationToken.None
+                );
+            Assert.Equal([typeof(PeerReply.Stored), typeof(PeerReply.Failed)], ((PeerReply.Many)reply).Each.Select(one => one.GetType()));
+            var found = Assert.IsType<ReadOutcome.Found>(await cluster[1].GetAsync("k", new ReadOptions { R = 3 }));
+            Assert.Equal("text/plain", found.Values[0].ContentType);
+        });
+
+    private static PeerRequest.StorePlain Store(TestCluster cluster, Key key, string? contentType = null)
+    {
+        var dot = new Dot(new ActorId(cluster.Nodes[0].Id, 1), HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow())));
+        var container = Container.Empty.Put(new Sibling(dot, "v"u8.ToArray(), contentType), default);
+        var bytes = new byte[ContainerCodec.SizeOf(container)];
+        ContainerCodec.Write(container, bytes);
+        return new PeerRequest.StorePlain(key, bytes, Durability.Fsync);
+    }
 
     [Fact]
     public void With_an_owner_that_is_away_each_key_is_written_by_itself() =>

@@ -39,6 +39,9 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>All writes it was asked for.</summary>
     public List<(StoreBatch Batch, Durability Durability)> Asked { get; } = [];
 
+    /// <summary>Called when a write is asked for, even if it is held back.</summary>
+    public Action<StoreBatch>? WhenAsked { get; set; }
+
     /// <summary>Called before a write is done.</summary>
     public Action<StoreBatch>? BeforeWrite { get; set; }
 
@@ -169,6 +172,7 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         Asked.Add((batch, durability));
+        WhenAsked?.Invoke(batch);
         if (!_holdsWrites)
         {
             return new ValueTask<StoreWrite>(Write(batch));

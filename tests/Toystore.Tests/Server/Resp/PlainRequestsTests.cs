@@ -14,6 +14,7 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class PlainRequestsTests : IAsyncLifetime
 {
     private readonly FaultyStore _store = new(new MemoryStore());
+    private readonly SocketLoop _loop = new(new ManualTime());
     private ToystoreNode _node = null!;
     private RespServer _server = null!;
 
@@ -36,7 +37,11 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         _server = new RespServer(store: _node, node: _node);
     }
 
-    public ValueTask DisposeAsync() => _node.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        _loop.Dispose();
+    }
 
     [Fact]
     public async Task Writes_that_arrive_together_reach_the_store_as_one()
@@ -75,6 +80,34 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         {
             Assert.Equal(["+OK", "+OK", "+OK", "+OK", $"{i}", "same"], await RepliesAsync(client, 6));
         }
+    }
+
+    [Fact]
+    public async Task Writes_with_an_expiry_join_the_batch_and_a_wrong_expiry_is_refused()
+    {
+        await using var client = new RespServer(store: _node, node: _node, time: TimeProvider.System).Connect();
+        Assert.Equal("+OK", await client.AskAsync("SET k 1"));
+        _store.Asked.Clear();
+        await client.SendAsync(
+            "SET a 1 EX 1000\r\nSETEX b 2000 2\r\npsetex c 3000000 3\r\nSET d 4 PXAT 1\r\nSETEX e 0 5\r\nSET f 6 EX x\r\n"
+        );
+        Assert.Equal(
+            ["+OK", "+OK", "+OK", "+OK", "-ERR invalid expire time in 'setex' command", "-ERR value is not an integer or out of range"],
+            await RepliesAsync(client, 6)
+        );
+        Assert.Equal(["a", "b", "c", "d"], WrittenKeys(Assert.Single(_store.Asked).Batch));
+        foreach (var (key, thousands) in ((string, int)[])[("a", 1), ("b", 2), ("c", 3)])
+        {
+            Assert.Equal($"{thousands}", await client.AskAsync($"GET {key}"));
+            Assert.InRange(
+                int.Parse((await client.AskAsync($"TTL {key}"))[1..], CultureInfo.InvariantCulture),
+                (thousands * 1000) - 500,
+                thousands * 1000
+            );
+        }
+
+        Assert.Equal("$-1", await client.AskAsync("GET d"));
+        Assert.Contains("cmdstat_psetex:calls=1,", await client.AskAsync("INFO commandstats"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -170,12 +203,47 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         Assert.Contains("cmdstat_get:calls=1,", statistics, StringComparison.Ordinal);
     }
 
-    // Sends each text on a connection of its own.
+    [Theory]
+    [InlineData(2, 4)]
+    [InlineData(10, 2)]
+    public async Task Writes_of_later_rounds_wait_for_each_other_only_while_many_are_under_way(int underway, int batches)
+    {
+        _store.Asked.Clear();
+        _store.HoldWrites();
+        var clients = new List<RespClient>(await InOneRoundAsync([.. Enumerable.Range(0, underway).Select(i => $"SET k{i} 1")]));
+        foreach (var key in (string[])["a", "b", "c"])
+        {
+            clients.AddRange(await InOneRoundAsync($"SET {key} 2"));
+        }
+
+        _store.ReleaseWrites();
+        foreach (var client in clients)
+        {
+            Assert.Equal("+OK", await client.ReplyAsync());
+        }
+
+        Assert.Equal(batches, _store.Asked.Count(asked => asked.Batch.Changes[0].Key.Area == StoreArea.Data));
+    }
+
+    [Fact]
+    public async Task Writes_wait_for_others_no_longer_than_a_moment_although_the_disk_hangs()
+    {
+        _store.HoldWrites();
+        await InOneRoundAsync([.. Enumerable.Range(0, 10).Select(i => $"SET k{i} 1")]);
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _store.WhenAsked = written => _ = written.Changes[0].Key.Key == "later" && asked.TrySetResult();
+        await InOneRoundAsync("SET later 2");
+        Assert.False(asked.Task.IsCompleted);
+        _server.Time.Advance(TimeSpan.FromMilliseconds(1));
+        await asked.Task.WaitAsync(Cancel);
+        _loop.Run(() => _store.ReleaseWrites());
+    }
+
+    // Sends each text on a connection of its own, and returns when the round is over.
     private async Task<RespClient[]> InOneRoundAsync(params string[] requests)
     {
-        using var loop = new SocketLoop(new ManualTime());
         var sent = new TaskCompletionSource<RespClient[]>(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Run(() =>
+        _loop.Run(() =>
         {
             var clients = Array.ConvertAll(requests, _ => _server.Connect());
             foreach (var (client, request) in clients.Zip(requests))
@@ -183,7 +251,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
                 _ = client.SendAsync(request + "\r\n");
             }
 
-            sent.SetResult(clients);
+            Assert.True(SocketLoop.TryRunAfterRound(() => sent.SetResult(clients)));
         });
         return await sent.Task;
     }

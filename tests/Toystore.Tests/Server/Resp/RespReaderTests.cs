@@ -23,6 +23,27 @@ public sealed class RespReaderTests
                 }
             );
 
+    [Fact]
+    public void Requests_are_the_same_if_they_are_read_ahead() =>
+        Gen.Select(Words.Array[1, 80], Gen.Int[1, 4000])
+            .Sample(
+                (requests, size) =>
+                {
+                    var bytes = Encoding.Latin1.GetBytes(string.Concat(requests.Select(Encode)));
+                    Assert.Equal(requests, ReadAll(bytes, size, readsAhead: true));
+                }
+            );
+
+    [Fact]
+    public void Requests_that_were_read_ahead_come_before_the_error_after_them()
+    {
+        using var reader = new RespReader(BulkBytesMax);
+        var input = new ReadOnlySequence<byte>(Encoding.Latin1.GetBytes(Encode(["GET", "a"]) + Encode(["GET", "b"]) + "*1\r\nPING\r\n"));
+        Assert.Equal(2, reader.ReadAhead(ref input).Length);
+        Assert.Equal(("a", "b"), (reader.Read(ref input)!.Text(1), reader.Read(ref input)!.Text(1)));
+        Assert.Throws<RespException>(() => reader.Read(ref input));
+    }
+
     [Theory]
     [InlineData("set  key 'a b'\r\n", "set|key|a b")]
     [InlineData("\r\n \r\nping\n", "ping")]
@@ -67,7 +88,7 @@ public sealed class RespReaderTests
         $"*{words.Length}\r\n" + string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"));
 
     // As they would come: so many bytes at a time, behind what was not taken before.
-    private static List<string[]> ReadAll(byte[] bytes, int size)
+    private static List<string[]> ReadAll(byte[] bytes, int size, bool readsAhead = false)
     {
         using var reader = new RespReader(BulkBytesMax);
         var found = new List<string[]>();
@@ -75,12 +96,16 @@ public sealed class RespReaderTests
         foreach (var piece in bytes.Chunk(size))
         {
             var input = new ReadOnlySequence<byte>([.. kept, .. piece]);
-            while (reader.Read(ref input) is { } request)
+            while (true)
             {
-                using (request)
+                _ = readsAhead ? reader.ReadAhead(ref input) : default;
+                if (reader.Read(ref input) is not { } request)
                 {
-                    found.Add([.. Enumerable.Range(0, request.Count).Select(i => Encoding.Latin1.GetString(request[i].Span))]);
+                    break;
                 }
+
+                found.Add([.. Enumerable.Range(0, request.Count).Select(i => Encoding.Latin1.GetString(request[i].Span))]);
+                request.Recycle();
             }
 
             kept = input.ToArray();

@@ -23,7 +23,8 @@ internal sealed class RespServer
         string self = "n1",
         long bodiesBytesMax = 1 << 30,
         IToystore? store = null,
-        ToystoreNode? node = null
+        ToystoreNode? node = null,
+        TimeProvider? time = null
     ) =>
         _door = new RespDoor(
             store ?? Store,
@@ -35,7 +36,7 @@ internal sealed class RespServer
                 Rooms = new ValueRooms(bodiesBytesMax, Time),
                 Access = token is null ? null : new DoorAccess([token]),
             },
-            Time,
+            time ?? Time,
             NullLogger<RespDoor>.Instance,
             node
         );

@@ -1,0 +1,380 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Storage;
+using Toystore.Tasks;
+using Turn = Toystore.Node.Copies.KeyTurns<Toystore.Node.Copies.HeldContainer>.Turn;
+
+namespace Toystore.Node.Copies;
+
+/// <content>Changes of many copies, written as one.</content>
+internal sealed partial class Replica
+{
+    /// <summary>
+    /// Writes that replace the value of a plain copy (<see cref="PlainContainer"/>) and are handed to the store together, by the
+    /// <see cref="CopyRules"/> of a single change. Only writes that need not wait can join. Nothing may be awaited between the first one
+    /// and <see cref="WriteAsync"/>: until then the group holds the turns of its copies, and no mark rises. Not thread-safe. Can be used
+    /// again once a write has ended.
+    /// </summary>
+    internal sealed class Group(Replica replica, Durability durability)
+    {
+        /// <summary>The size of the largest value that can join, in bytes.</summary>
+        public const int ValueBytesMax = 4 * 1024;
+
+        private readonly List<Member> _members = [];
+        private readonly List<Part> _parts = [];
+        private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
+        private readonly byte[] _peeked = new byte[ValueBytesMax + 512];
+        private ClusterSnapshot? _begun;
+        private UnixTime _now;
+        private int _phase;
+        private int _expected;
+
+        // The write that is joining: its turn, what is on its way to the disk there, the number of this group's last write of the key (-1
+        // for none), its copy, and its effect on the tree.
+        private Turn? _turn;
+        private HeldContainer? _latest;
+        private int _earlier;
+        private PlainContainer _copy;
+        private TreeChange _tree;
+
+        /// <summary>The durability of all writes.</summary>
+        public Durability Durability => durability;
+
+        /// <summary>The number of writes that have joined.</summary>
+        public int Count => _members.Count;
+
+        /// <summary>Prepares for so many writes, which have begun under a topology, and reads the clock for their dots.</summary>
+        public void Expect(int writes, ClusterSnapshot begun)
+        {
+            _members.EnsureCapacity(_expected = writes);
+            (_begun, _now) = (begun, replica.Mint.Now);
+        }
+
+        /// <summary>
+        /// Adds a write of a client, which gets a dot of this node. Returns false if it has to wait for anything, is refused, or is not
+        /// plain: it then left no trace, and has to take the way of a single change.
+        /// </summary>
+        public bool TryJoin(in StoreKey place, in PlainWrite write)
+        {
+            if (replica.Rules.Marks is { TakesNew: false } || !TryEnter(place))
+            {
+                return false;
+            }
+
+            var hasJoined = false;
+            try
+            {
+                return hasJoined =
+                    replica.HintStore?.HasInherited(place.Slot) != true
+                    && TryRead(place, write.Value.Length)
+                    && replica.Rules.TryApply(place, ref _copy, write, _begun!, _now)
+                    && Add(place, write.Value.Span, isNew: true);
+            }
+            finally
+            {
+                LeaveUnless(hasJoined);
+            }
+        }
+
+        /// <summary>Adds a new write that another owner has sent, as the bytes of its container. Returns false as for a client's.</summary>
+        [SkipLocalsInit]
+        public bool TryJoin(in StoreKey place, ReadOnlySpan<byte> container)
+        {
+            if (
+                !PlainContainer.TryRead(container, out var incoming)
+                || incoming is not { HasVersion: true, Kind: ValueKind.Bytes, ValueLength: <= ValueBytesMax }
+                || ContainerCodec.SizeOf(incoming) != container.Length // it has more than a plain container keeps
+                || !TryEnter(place)
+            )
+            {
+                return false;
+            }
+
+            var hasJoined = false;
+            try
+            {
+                return hasJoined =
+                    TryRead(place, incoming.ValueLength)
+                    && replica.Rules.TryMerge(place, ref _copy, incoming, _begun!)
+                    && Add(place, container[^incoming.ValueLength..], isNew: false);
+            }
+            finally
+            {
+                LeaveUnless(hasJoined);
+            }
+        }
+
+        /// <summary>Hands all writes to the store. Completes when their outcomes are known.</summary>
+        public ValueTask WriteAsync()
+        {
+            if (_members.Count == 0)
+            {
+                return default;
+            }
+
+            replica.NoteUnsynced(durability);
+            replica.Life?.Wrote();
+            var areOver = true;
+            foreach (ref var part in CollectionsMarshal.AsSpan(_parts))
+            {
+                using (GatheredWrites.Pause()) // these are gathered already
+                {
+                    Follow(ref part, replica.Write(part.Batch, durability));
+                }
+
+                areOver &= part.IsOver;
+            }
+
+            foreach (ref var member in CollectionsMarshal.AsSpan(_members))
+            {
+                Leave(ref member, CollectionsMarshal.AsSpan(_parts)[member.Part]);
+            }
+
+            replica.Rules.Marks?.Leave(_phase);
+            if (!areOver)
+            {
+                return EndAsync();
+            }
+
+            End();
+            return default;
+        }
+
+        /// <summary>The outcome of a write, by the order in which they joined.</summary>
+        public StoreWrite this[int index] => CollectionsMarshal.AsSpan(_members)[index].Outcome;
+
+        /// <summary>
+        /// Returns the bytes of a copy's container with a write, to be sent to other owners. False if the store has refused it at once.
+        /// </summary>
+        public bool TryChanged(int index, out ReadOnlyMemory<byte> container)
+        {
+            ref var member = ref CollectionsMarshal.AsSpan(_members)[index];
+            container = RecordFormat.ContainerIn(member.Record);
+            return member.State != State.Refused;
+        }
+
+        /// <summary>
+        /// Returns a client's write as a single one would be returned. <paramref name="ending"/>: the task that <see cref="WriteAsync"/>
+        /// returned; null if that was over at once.
+        /// </summary>
+        public LocalWrite Taken(int index, Task? ending)
+        {
+            var result = Decode(_members[index]);
+            return new LocalWrite(CopyRefusal.None, result, _members[index].Newest, StoredAsync(index, ending)) { Seen = result.Context };
+        }
+
+        /// <summary>Forgets the writes, whose outcomes are known.</summary>
+        public void Clear()
+        {
+            (_begun, _latest) = (null, null);
+            _members.Clear();
+            _parts.Clear();
+            _storing.Clear();
+        }
+
+        private static Container Decode(in Member member)
+        {
+            var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(member.Record), out var container, out _);
+            Invariant.Require(isSound, "a record that was just made can be read");
+            return container;
+        }
+
+        private static bool IsOver<T>(ValueTask<T> task, [MaybeNullWhen(false)] out T result)
+        {
+            var isOver = task.IsCompletedSuccessfully;
+            result = isOver ? task.Result : default;
+            return isOver;
+        }
+
+        private bool TryEnter(in StoreKey place)
+        {
+            if (_members.Count == 0 && !(IsOver(replica.MayBeginAsync(durability), out var mayBegin) && mayBegin))
+            {
+                return false;
+            }
+
+            if (!replica.Turns.TryEnter(place, out _turn, out _latest))
+            {
+                _earlier = _turn?.InGroup ?? _members.Count;
+                return _earlier < _members.Count && _members[_earlier].Turn == _turn;
+            }
+
+            (_earlier, _phase) = (-1, _members.Count == 0 ? replica.Rules.Marks?.Enter() ?? 0 : _phase);
+            return true;
+        }
+
+        private void LeaveUnless(bool hasJoined)
+        {
+            if (!hasJoined && _earlier < 0)
+            {
+                replica.Turns.Leave(_turn!, null);
+                if (_members.Count == 0)
+                {
+                    replica.Rules.Marks?.Leave(_phase);
+                }
+            }
+        }
+
+        // Reads the copy that a write builds on, if it is plain and whole.
+        private bool TryRead(in StoreKey place, int valueBytes)
+        {
+            var isPlain =
+                _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
+                : _latest is not { } underway ? replica.TryReadPlain(place, valueBytes, _peeked, out _copy)
+                : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
+            if (isPlain)
+            {
+                var hash = StoreOrder.HashOf(place.Key);
+                _tree = new TreeChange(place.Slot, hash, VersionsHash.Of(hash, _copy), default) { Showed = TreeChange.UntilOf(_copy) };
+            }
+
+            return isPlain;
+        }
+
+        private bool Add(in StoreKey place, ReadOnlySpan<byte> value, bool isNew)
+        {
+            var record = RecordFormat.Encode(place, _copy, value);
+            var part = PartFor(replica.Store.PartOf(place.Slot));
+            var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
+            _parts[part].Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree });
+            var followsWrite = _latest is not null;
+            if (_earlier >= 0)
+            {
+                ref var earlier = ref CollectionsMarshal.AsSpan(_members)[_earlier];
+                (earlier.ReplacedBy, followsWrite) = (_members.Count, earlier.FollowsWrite);
+            }
+
+            _turn!.InGroup = _members.Count;
+            _members.Add(
+                new Member(_turn, record, isNew ? _copy.Dot : default, part)
+                {
+                    Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false),
+                    FollowsWrite = followsWrite,
+                }
+            );
+            return true;
+        }
+
+        private int PartFor(int number)
+        {
+            for (var index = 0; index < _parts.Count; index++)
+            {
+                if (_parts[index].Number == number)
+                {
+                    return index;
+                }
+            }
+
+            _parts.Add(new Part(number, new StoreBatch { Expected = _expected - _members.Count }));
+            return _parts.Count - 1;
+        }
+
+        private void Follow(ref Part part, ValueTask<StoreWrite> storing)
+        {
+            part.IsOver = IsOver(storing, out part.Outcome);
+            _storing.Add(part.IsOver ? default : storing);
+        }
+
+        // Ends the turn of a write that has been handed to the store.
+        private void Leave(ref Member member, in Part part)
+        {
+            member.State =
+                part.IsOver && IsRefusal(part.Outcome) ? State.Refused
+                : part is { IsOver: true, Outcome: StoreWrite.Done } && !member.FollowsWrite ? State.Written
+                : State.Underway;
+            if (member.ReplacedBy > 0)
+            {
+                return; // the last write of the key has the turn
+            }
+
+            if (member.State == State.Written)
+            {
+                // The next change finds this one in the store, so no container has to be made for it.
+                replica.NoteOutcome(StoreWrite.Done);
+                replica.Ended(member.Trace, StoreWrite.Done, followsFailure: replica.Turns.LeaveWritten(member.Turn));
+            }
+            else
+            {
+                // A write that the store refuses at once leaves no trace, and nobody has seen its dot.
+                var next = member.State == State.Refused ? default(HeldContainer?) : new HeldContainer(Decode(member), Unknowing: false);
+                member.Number = replica.Turns.Leave(member.Turn, next);
+            }
+        }
+
+        [AsyncMethodBuilder(typeof(PooledBuilder))]
+        private async ValueTask EndAsync()
+        {
+            for (var index = 0; index < _parts.Count; index++)
+            {
+                if (!_parts[index].IsOver)
+                {
+                    var outcome = await OutcomeOfAsync(_storing[index]);
+                    CollectionsMarshal.AsSpan(_parts)[index].Outcome = outcome;
+                }
+            }
+
+            End();
+        }
+
+        // From the last to the first, since a write that was replaced here ends as its successor does.
+        private void End()
+        {
+            var members = CollectionsMarshal.AsSpan(_members);
+            for (var index = members.Length - 1; index >= 0; index--)
+            {
+                ref var member = ref members[index];
+                var outcome = CollectionsMarshal.AsSpan(_parts)[member.Part].Outcome;
+                member.Outcome =
+                    member.ReplacedBy > 0 ? members[member.ReplacedBy].Outcome
+                    : member.State == State.Underway ? replica.Finish(member.Turn, member.Number, outcome, member.Newest, member.Trace)
+                    : outcome;
+            }
+        }
+
+        [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+        private async ValueTask<StoreWrite> StoredAsync(int index, Task? ending)
+        {
+            if (ending is not null)
+            {
+                await ending;
+            }
+
+            return _members[index].Outcome;
+        }
+
+        // The state of a write when its turn ended.
+        private enum State : byte
+        {
+            Underway,
+            Written,
+            Refused,
+        }
+
+        private struct Member(Turn turn, byte[] record, Dot newest, int part)
+        {
+            public readonly Turn Turn = turn;
+            public readonly byte[] Record = record;
+            public readonly Dot Newest = newest; // none if it was minted elsewhere
+            public readonly int Part = part;
+            public WriteTrace Trace;
+            public long Number;
+            public int ReplacedBy; // the number of the next write of the key in this group; 0 for none
+            public bool FollowsWrite; // that was under way when this one joined
+            public State State;
+            public StoreWrite Outcome;
+        }
+
+        private struct Part(int number, StoreBatch batch)
+        {
+            public readonly int Number = number;
+            public readonly StoreBatch Batch = batch;
+            public bool IsOver;
+            public StoreWrite Outcome;
+        }
+    }
+}
