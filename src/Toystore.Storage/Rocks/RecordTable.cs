@@ -14,7 +14,8 @@ namespace Toystore.Storage.Rocks;
 /// successor, and a record that was read from the database is added only if nothing in its slot was written meanwhile.
 /// <para>
 /// Records lie in native memory, and the index has no references, so the garbage collector has nothing to follow. The oldest record is
-/// evicted first; one that was used since its last turn gets another.
+/// evicted first; one that was used since its last turn gets another, and so does any while removed entries take up much room. Each new
+/// key leaves one: the entry that said that it has no record.
 /// </para>
 /// </remarks>
 /// <param name="bytesMax">The bound of the memory, keys and index included.</param>
@@ -24,6 +25,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     public const int RecordBytesMax = 4 << 10;
 
     private const int PrefetchedAtOnce = 32;
+    private const int RemovedPart = 32; // of the memory, from which on removed entries are freed before others are evicted
     private const int TurnsMax = 64; // records that one eviction passes over
 
     // Guards all fields below, and the entries.
@@ -35,6 +37,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private RecordEntry* _newest;
     private long _bytes;
     private long _unsavedBytes;
+    private long _removedBytes;
     private bool _isPaused;
     private bool _hasEras; // false until a slot is outdated, so that a read need not look at the state of its slot
 
@@ -212,7 +215,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 state.Unsaved = null;
             }
 
-            (_bytes, _unsavedBytes) = (0, 0);
+            (_bytes, _unsavedBytes, _removedBytes) = (0, 0, 0);
         }
     }
 
@@ -312,6 +315,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         if (entry is not null && !entry->IsRemoved)
         {
             entry->IsRemoved = true;
+            _removedBytes += entry->Cost;
             _index.Remove(entry);
         }
     }
@@ -327,7 +331,8 @@ internal sealed unsafe class RecordTable(long bytesMax)
             }
 
             var entry = TakeOldest();
-            if (entry->IsUnsaved || (entry->WasUsed && !entry->IsRemoved && turns < TurnsMax))
+            var isSpared = !entry->IsRemoved && (entry->WasUsed || _removedBytes > bytesMax / RemovedPart);
+            if (entry->IsUnsaved || (isSpared && turns < TurnsMax))
             {
                 entry->WasUsed = false;
                 AddNewest(entry);
@@ -335,7 +340,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
             }
 
             Remove(entry);
-            _bytes -= entry->Cost;
+            (_bytes, _removedBytes) = (_bytes - entry->Cost, _removedBytes - entry->Cost);
             NativeMemory.Free(entry);
         }
 

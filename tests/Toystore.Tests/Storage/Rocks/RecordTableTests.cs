@@ -60,6 +60,19 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
+    public void Records_that_fit_are_not_evicted_for_the_entries_that_they_have_replaced()
+    {
+        var (keys, record) = (Enumerable.Range(0, 4_500).Select(static i => $"k{i}").ToList(), new string('x', 100));
+        foreach (var key in keys)
+        {
+            _table.Add(StoreKey.Data(key), [], Miss(key));
+            Write(key, record);
+        }
+
+        Assert.All(keys, key => Assert.Equal(record, Read(key)));
+    }
+
+    [Fact]
     public void Unsaved_records_stay_when_the_others_are_forgotten()
     {
         Write("saved", "one");
