@@ -101,6 +101,7 @@ public sealed class ToystoreOptions
 
     /// <summary>
     /// The largest number of client requests under way at once at this node; more are refused as overloaded. 1..1000000, default 10000.
+    /// Batches of Redis requests do not count: they are bounded for each connection, and by the queue of the store.
     /// </summary>
     public int RequestsMax { get; set; } = 10_000;
 

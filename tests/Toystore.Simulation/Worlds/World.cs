@@ -16,6 +16,7 @@ using Toystore.Simulation.Network;
 using Toystore.Simulation.Oracles;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Traces;
+using Toystore.Simulation.Workloads;
 using Toystore.Storage;
 
 namespace Toystore.Simulation.Worlds;
@@ -145,7 +146,11 @@ internal sealed class World : IClusterUnderTest
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;
 
-    public long TasksMax => Shape.RequestsMax + ((Nodes.Count - 1) * 2L * Shape.CallsMax);
+    // Batches do not count against RequestsMax. That of a client has eight keys at most, as many as a task has entries.
+    public long TasksMax =>
+        Shape.RequestsMax
+        + ((Nodes.Count - 1) * 2L * Shape.CallsMax)
+        + (Shape.Work.Mix.Any(static share => share.Kind == WorkKind.Together) ? Shape.Work.Clients : 0);
 
     public int QueuedBytesMax => Shape.QueuedBytesMax;
 

@@ -204,4 +204,7 @@ public sealed class SeedTests
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
+
+    [Fact]
+    public void Batches_may_change_more_keys_at_once_than_single_requests_may() => Assert.Null(Replay.Failure(11_000_973));
 }
