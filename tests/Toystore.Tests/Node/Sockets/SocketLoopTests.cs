@@ -94,6 +94,27 @@ public sealed class SocketLoopTests : IAsyncLifetime
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
     }
 
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 4)]
+    public async Task Connections_of_the_gathering_port_share_half_of_the_loops(bool gathers, int used)
+    {
+        using var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        using var loops = new SocketLoops(4, _time) { GatheringPort = gathers ? ((IPEndPoint)listener.LocalEndPoint!).Port : 1 };
+        var found = new HashSet<SocketLoop?>();
+        for (var count = 0; count < 8; count++)
+        {
+            using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await client.ConnectAsync(listener.LocalEndPoint!, Cancel);
+            await using var connection = loops.Serve(await listener.AcceptAsync(Cancel));
+            found.Add(connection.Features.Get<SocketLoop>());
+        }
+
+        Assert.Equal(used, found.Count);
+    }
+
     [Fact]
     public async Task An_address_that_is_taken_says_so() =>
         await Assert.ThrowsAsync<AddressInUseException>(() => _loops.BindAsync(_listener.EndPoint, Cancel).AsTask());
