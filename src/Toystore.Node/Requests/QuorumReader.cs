@@ -86,8 +86,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
 
             if (!containersOnly && (!isWhole || heard.StandIns > 0) && !newer.IsThere)
             {
-                // Who has let half of the time pass is not asked again. But the read may have spent that on waiting for the container
-                // behind a digest, and have left another owner unasked.
+                // An owner that has let half of the time pass is not asked again. But the read may have spent that on waiting for the
+                // container behind a digest, and have left another owner unasked.
                 var isLate = half.HasPassed(parts.Time);
                 var question = new PatientQuestion(parts, cluster, key, heard, isLate ? until : half);
                 (heard, newer) = await question.AskAsync(except: isLate ? asked : default, awaitsSuspects: !isLate && !isWhole);
