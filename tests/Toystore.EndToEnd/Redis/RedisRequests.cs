@@ -75,6 +75,8 @@ internal sealed class RedisRequests(Random random)
         ["XX", "LT"],
     ];
 
+    private long _compared;
+
     /// <summary>The next one.</summary>
     public string[] Next() =>
         random.Next(45) switch
@@ -118,8 +120,8 @@ internal sealed class RedisRequests(Random random)
             27 => ["TOUCH", Key(), Key()],
             28 => ["TYPE", Key()],
             29 => ["PERSIST", Key()],
-            30 => ["EXPIRE", Key(), Pick(Seconds), .. Pick(ExpireWords)],
-            31 => ["PEXPIRE", Key(), Pick(["100000", "50000", "x"]), .. Pick(ExpireWords)],
+            30 => ["EXPIRE", Key(), .. Lifetime(Pick(Seconds), perSecond: 1)],
+            31 => ["PEXPIRE", Key(), .. Lifetime(Pick(["100000", "50000", "x"]), perSecond: 1000)],
             32 => ["EXPIREAT", Key(), Pick(["33177117420", "1", "-5"])],
             33 => ["EXPIRETIME", Key()],
             34 => ["RENAME", Key(), Key()],
@@ -146,6 +148,15 @@ internal sealed class RedisRequests(Random random)
             43 => ["CLIENT", Pick(["GETNAME", "FOO", "SETNAME"]), .. Some(1, () => Pick(["me", "a b", ""]))],
             _ => [Pick(["INCRBYFLOAT"]), Key(), Pick(["1.5", "-0.1", "3", "x", "1e2", "", "0.000001", "nan"])],
         };
+
+    // A lifetime that is compared with the key's is far from all others, above and below: between two equal ones the reply would depend on
+    // whether a millisecond has passed.
+    private string[] Lifetime(string usual, long perSecond)
+    {
+        var words = Pick(ExpireWords);
+        var isCompared = words is [.., "GT" or "LT"] && int.TryParse(usual, out var length) && length > 0;
+        return [isCompared ? $"{perSecond * 2000 * (1 + (++_compared * 7919 % 10007))}" : usual, .. words];
+    }
 
     private string Key() => Pick(Keys);
 
