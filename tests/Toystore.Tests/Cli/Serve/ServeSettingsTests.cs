@@ -43,6 +43,13 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void The_caches_are_given_in_MiB()
+    {
+        var options = Read(null, [("TOYSTORE_BLOCK_CACHE", "9")], ("data", "/d"), ("record-cache", "3")).Options();
+        Assert.Equal((9L << 20, 3L << 20), (options.BlockCacheBytes, options.RecordCacheBytes));
+    }
+
+    [Fact]
     public void A_collector_may_also_stand_where_any_program_looks_for_it()
     {
         Assert.Null(Read(File, [], ("id", "n1"), ("data", "/d")).Otlp);
