@@ -211,9 +211,14 @@ internal sealed class LogCheck
     private static bool IsTorn(ReadOnlySpan<byte> rest, long at, bool isLast)
     {
         var end = HeaderBytes + BinaryPrimitives.ReadUInt16LittleEndian(rest[4..]);
+        if (HasOnlyAWrongLength(rest))
+        {
+            return false;
+        }
+
         if (isLast && end > rest.Length)
         {
-            return ChecksumOf(rest[6..]) != ChecksumIn(rest); // if it matches, only the length is wrong
+            return true;
         }
 
         for (
@@ -229,6 +234,21 @@ internal sealed class LogCheck
         }
 
         return false;
+    }
+
+    // True if the last record is whole at another length than its header says. It ends with the file, or among the zeros that follow it.
+    private static bool HasOnlyAWrongLength(ReadOnlySpan<byte> rest)
+    {
+        var written = rest.TrimEnd((byte)0).Length;
+        for (var end = Math.Max(written, HeaderBytes); written > 0 && end <= Math.Min(rest.Length, written + SectorBytes); end++)
+        {
+            if (ChecksumOf(rest[6..end]) == ChecksumIn(rest))
+            {
+                return true;
+            }
+        }
+
+        return written > 0 && ChecksumOf(rest[6..]) == ChecksumIn(rest);
     }
 
     /// <summary>Returns the distance to the next record behind one of unknown length; 0 if the block has none.</summary>

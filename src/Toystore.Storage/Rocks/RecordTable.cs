@@ -17,6 +17,10 @@ namespace Toystore.Storage.Rocks;
 /// evicted first; one that was used since its last turn gets another, and so does any while removed entries take up much room. Each new
 /// key leaves one: the entry that said that it has no record.
 /// </para>
+/// <para>
+/// A slot is <em>whole</em> from the moment at which the database has none of its records until one of them is evicted or does not fit.
+/// A key that is not here then has no record. Asking the database for that is most of the cost of a new key.
+/// </para>
 /// </remarks>
 /// <param name="bytesMax">The bound of the memory, keys and index included.</param>
 internal sealed unsafe class RecordTable(long bytesMax)
@@ -77,7 +81,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
             if (!IsValid(entry))
             {
                 since = _slots[name.Slot].Writes;
-                return false;
+                return _slots[name.Slot].IsWhole;
             }
 
             entry->WasUsed = true;
@@ -166,6 +170,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 else
                 {
                     Remove(_index.Find(name));
+                    _slots[name.Slot].IsWhole = false;
                 }
             }
         }
@@ -183,6 +188,19 @@ internal sealed unsafe class RecordTable(long bytesMax)
             }
 
             Outdate(ref state);
+            state.IsWhole = true;
+        }
+    }
+
+    /// <summary>Notes that the database is new, and so has no record that is not here.</summary>
+    public void BeginEmpty()
+    {
+        lock (_lock)
+        {
+            foreach (ref var state in _slots.AsSpan())
+            {
+                state.IsWhole = true;
+            }
         }
     }
 
@@ -270,7 +288,8 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private bool IsValid(RecordEntry* entry) =>
         entry is not null && (entry->IsUnsaved || !_hasEras || entry->Era == _slots[entry->Slot].Era);
 
-    private void Outdate(ref SlotState state) => (state.Writes, state.Era, _hasEras) = (state.Writes + 1, state.Era + 1, true);
+    private void Outdate(ref SlotState state) =>
+        (state.Writes, state.Era, state.IsWhole, _hasEras) = (state.Writes + 1, state.Era + 1, false, true);
 
     private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved)
     {
@@ -280,6 +299,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
             Remove(entry);
             if (!TryMakeRoom(RecordEntry.CostOf(1, name.Key.Length + record.Length), isNeeded: !isSaved))
             {
+                _slots[name.Slot].IsWhole &= record.IsEmpty;
                 return;
             }
 
@@ -339,6 +359,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 continue;
             }
 
+            _slots[entry->Slot].IsWhole &= entry->IsRemoved || entry->Length == 0;
             Remove(entry);
             (_bytes, _removedBytes) = (_bytes - entry->Cost, _removedBytes - entry->Cost);
             NativeMemory.Free(entry);
@@ -374,5 +395,6 @@ internal sealed unsafe class RecordTable(long bytesMax)
         public RecordEntry* Unsaved; // the first of a list
         public int Writes;
         public int Era; // saved records of an earlier era are forgotten
+        public bool IsWhole;
     }
 }

@@ -11,6 +11,7 @@ internal sealed unsafe partial class Shard
 
     private readonly Lock _writing = new(); // held from the log to the table, so that a file of the log ends between two groups
     private nint _batch = Native.rocksdb_writebatch_create();
+    private readonly LogBatch _deferred = new();
     private nint _newNames = Native.rocksdb_writebatch_create();
     private volatile bool _isLogInDoubt; // it may have a write that readers were not shown, or lack one
 
@@ -30,8 +31,13 @@ internal sealed unsafe partial class Shard
                     Fill(group, share, addsNames);
                 }
 
-                var error = _log!.Append(BytesOf(_batch));
-                error = error.Kind == NativeErrorKind.None && sync ? _log.Sync() : error;
+                var error = _log!.Append(isDeferred ? _deferred.Bytes : BytesOf(_batch));
+                if (error.Kind == NativeErrorKind.None && sync)
+                {
+                    _log.PrepareForSyncs();
+                    error = _log.Sync();
+                }
+
                 error = error.Kind == NativeErrorKind.None ? Apply(group, share, isDeferred) : error;
                 if (Fails(error) && !error.WroteNothing)
                 {
@@ -43,6 +49,7 @@ internal sealed unsafe partial class Shard
             }
             finally
             {
+                _deferred.Clear();
                 Empty(ref _batch);
                 Empty(ref _newNames);
             }
@@ -89,18 +96,17 @@ internal sealed unsafe partial class Shard
                 }
 
                 var key = StoreKeyBytes.Write(change.Key, buffer);
-                Put(_batch, key, change.Bytes.Span, delete: false);
+                _deferred.Put(key, change.Bytes.Span);
                 var isKnown = Records.TryRead(change.Key, [], out var length, out _);
                 if (length == 0)
                 {
-                    PutName(_batch, key, delete: false);
+                    _deferred.Put([StoreKeyBytes.Names, .. change.Key.Key.Span], []);
                     PutName(_newNames, key, delete: false);
                 }
 
                 key[0] = StoreKeyBytes.Bodies;
                 if (!isKnown && _hasBodies && MayBeThere(key))
                 {
-                    Empty(ref _batch);
                     return false;
                 }
             }

@@ -311,6 +311,10 @@ internal sealed unsafe partial class Shard : IDisposable
         if (_db != 0)
         {
             _log = new ShardLog(_directory, Native.rocksdb_get_latest_sequence_number(_db));
+            if (before is null && Native.rocksdb_get_latest_sequence_number(_db) == 0)
+            {
+                Records.BeginEmpty();
+            }
         }
         else if (error.Kind is NativeErrorKind.NoSpace or NativeErrorKind.ReadOnly)
         {

@@ -22,6 +22,10 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
 
     private const ulong ChangesAhead = 1UL << 30; // more than the files of a log ever have together
 
+    private const int ZerosAheadBytes = 8 * BlockBytes;
+
+    private static readonly byte[] Zeros = new byte[ZerosAheadBytes];
+
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(8 * BlockBytes);
     private readonly Lock _syncing = new(); // one sync at a time, since the system reports a failure to one caller only
     private Segment? _current; // null before the first change
@@ -29,6 +33,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     private ulong _synced; // the number of the last change on the disk; 0 for none
     private long _length;
     private long _lengthBefore; // the last batch
+    private long _zerosEnd; // the file's length, if that is more than what its records take
     private NativeError _failure; // of a sync; a later one would succeed without having written the same bytes
 
     /// <summary>The length of the current file.</summary>
@@ -62,6 +67,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         try
         {
+            _zerosEnd = 0;
             RandomAccess.SetLength(_current!.File, _lengthBefore);
             DirectorySync.SyncData(_current.File);
             return true;
@@ -69,6 +75,28 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         catch (Exception problem) when (IsOfDisk(problem))
         {
             return false;
+        }
+    }
+
+    /// <summary>
+    /// Writes zeros ahead of the records, where the last batch was small and the next ones are likely to be synced. A sync takes half the
+    /// time if it changes neither the length of the file nor its list of blocks. For the thread that appends only.
+    /// </summary>
+    public void PrepareForSyncs()
+    {
+        if (_length < _zerosEnd || _length - _lengthBefore > BlockBytes)
+        {
+            return;
+        }
+
+        _zerosEnd = (_length + ZerosAheadBytes) / BlockBytes * BlockBytes;
+        try
+        {
+            RandomAccess.Write(_current!.File, Zeros.AsSpan(0, (int)(_zerosEnd - _length)), _length);
+        }
+        catch (Exception problem) when (IsOfDisk(problem))
+        {
+            // The records need no zeros. If the disk refuses them as well, their own write says so.
         }
     }
 
@@ -123,7 +151,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         lock (_syncing)
         {
-            (var full, _current, _length) = (_current!, next, 0);
+            (var full, _current, _length, _zerosEnd) = (_current!, next, 0, 0);
             full.File.Dispose();
             return full.Path;
         }
@@ -140,8 +168,22 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     /// <summary>True if an exception reports what the system refused. A file over the limit of the process is out of range.</summary>
     public static bool IsOfDisk(Exception problem) => problem is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException;
 
-    /// <inheritdoc/>
-    public void Dispose() => _current?.File.Dispose();
+    /// <summary>Closes the file, without the zeros after its records.</summary>
+    public void Dispose()
+    {
+        using var file = _current?.File;
+        try
+        {
+            if (_zerosEnd > _length)
+            {
+                RandomAccess.SetLength(file!, _length);
+            }
+        }
+        catch (Exception problem) when (IsOfDisk(problem))
+        {
+            // The zeros stay, as they do after a crash.
+        }
+    }
 
     // Writes one record, whose payload is the two spans together, with one call of the system unless it is long.
     private void Write(ReadOnlySpan<byte> start, ReadOnlySpan<byte> changes)

@@ -105,7 +105,7 @@ public sealed class DeferredWritesTests : IDisposable
         for (var number = 1; number <= 3; number++)
         {
             await WriteAsync(store, number, 4, "a", "b");
-            ends.Add(new FileInfo(StoreFiles.Log(disk["store"])).Length);
+            ends.Add(StoreFiles.EndOf(StoreFiles.Log(disk["store"])));
         }
 
         for (var cut = 0; cut <= ends[^1]; cut++)

@@ -65,6 +65,20 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Small_synced_writes_leave_the_length_of_the_file_as_it_is_and_a_closed_log_ends_with_its_records()
+    {
+        await WriteAsync();
+        var log = Log(_temporary["store"]);
+        var length = new FileInfo(log).Length;
+        await WriteAsync(_store!, Writes, Durability.Fsync);
+        Assert.Equal(length, new FileInfo(log).Length);
+        await _store!.DisposeAsync();
+        Assert.Equal(EndOf(log), new FileInfo(log).Length);
+        await using var store = Open(_temporary["store"]);
+        Assert.Equal(Writes + 1, await WholeBatches(store));
+    }
+
+    [Fact]
     public async Task A_log_damaged_before_its_end_is_refused_rather_than_cut_there()
     {
         var ends = await WriteAsync();
@@ -125,7 +139,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
         // Power went while it was synced: nobody was told that it is written, and its sectors reach the disk in any order.
         var begin = (await WriteAsync())[^1];
         await WriteAsync(ValueOf(Writes, 100_000));
-        var end = new FileInfo(Log(_temporary["store"])).Length;
+        var end = EndOf(Log(_temporary["store"]));
         for (var from = begin; from < end - (2 * Sector); from += 9_973)
         {
             var copy = Copy($"a hole behind {from}");
@@ -150,7 +164,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
             await WriteAsync(_store!, Writes + Unsynced, Durability.Fsync);
         }
 
-        var end = new FileInfo(Log(_temporary["store"])).Length;
+        var end = EndOf(Log(_temporary["store"]));
         Assert.True(end - synced > 2 * Page);
         for (var from = synced; from < end; from = (from / missing * missing) + missing)
         {
@@ -178,7 +192,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
         _store = Open(_temporary["store"]);
         await WriteUnsyncedAsync(first: 0);
         await WriteAsync(_store, Unsynced, Durability.Fsync);
-        var synced = new FileInfo(Log(_temporary["store"])).Length;
+        var synced = EndOf(Log(_temporary["store"]));
         await WriteAsync(_store, Unsynced + 1, Durability.Os);
         await WriteAsync(_store, Unsynced + 2, Durability.Fsync);
         for (var from = 0L; from + missing <= synced; from += missing)
@@ -195,7 +209,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
         // The logs of stores that write no marks look like this, too.
         _store = Open(_temporary["store"]);
         await WriteUnsyncedAsync(first: 0);
-        var end = new FileInfo(Log(_temporary["store"])).Length;
+        var end = EndOf(Log(_temporary["store"]));
         for (var from = 0L; from < end; from += Sector)
         {
             var copy = Copy($"a hole at {from}");
@@ -208,12 +222,13 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     [Fact]
     public async Task A_cut_log_opens_also_when_the_value_that_was_cut_is_a_log_itself()
     {
-        await WriteAsync();
-        await WriteAsync(File.ReadAllBytes(Log(_temporary["store"])));
+        var ends = await WriteAsync();
+        await WriteAsync(File.ReadAllBytes(Log(_temporary["store"]))[..(int)ends[^1]]);
         var copy = Copy("cut");
+        var end = EndOf(Log(copy));
         using (var log = File.OpenWrite(Log(copy)))
         {
-            log.SetLength(log.Length - 1000);
+            log.SetLength(end - 1000);
         }
 
         await using var store = Open(copy);
@@ -291,7 +306,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
             var durability = random.Next(10) > 0 ? Durability.Os : Durability.Fsync;
             await _store.WriteAsync(new StoreBatch().Put(StoreKey.Data($"{i}"), ValueOf(i, length + 1)), durability, Cancel);
             var log = Log(_temporary["store"]);
-            synced = durability == Durability.Fsync ? new FileInfo(log).Length : synced;
+            synced = durability == Durability.Fsync ? EndOf(log) : synced;
             if (i % 20 == 0)
             {
                 Assert.Null(LogCheck.FindInLogs(shard));
@@ -331,7 +346,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     /// <summary>Where the records of a short log begin.</summary>
     private static IEnumerable<int> RecordsIn(byte[] log)
     {
-        for (var at = 0; at < log.Length; at += HeaderBytes + log[at + 4] + (log[at + 5] << 8))
+        for (var at = 0; at < log.Length && log[at + 6] != 0; at += HeaderBytes + log[at + 4] + (log[at + 5] << 8))
         {
             yield return at;
         }
@@ -371,7 +386,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
             }
 
             Assert.Equal(StoreWrite.Done, await _store.WriteAsync(batch, Durability.Fsync, Cancel));
-            ends.Add(new FileInfo(Log(_temporary["store"])).Length);
+            ends.Add(EndOf(Log(_temporary["store"])));
         }
 
         return ends;

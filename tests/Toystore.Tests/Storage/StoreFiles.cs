@@ -1,3 +1,5 @@
+using Toystore.Storage.Rocks;
+
 namespace Toystore.Tests.Storage;
 
 /// <summary>The files of a store with one shard.</summary>
@@ -14,6 +16,20 @@ internal static class StoreFiles
                 .Where(log => new FileInfo(log) is { Exists: true, Length: > 0 })
                 .Order(StringComparer.Ordinal),
         ];
+
+    /// <summary>Returns where the records of a whole log end. Zeros may follow them in the file.</summary>
+    public static long EndOf(string log)
+    {
+        var (bytes, end) = (File.ReadAllBytes(log), 0);
+        for (var at = 0; at + LogFormat.HeaderBytes <= bytes.Length && bytes[at + 6] != 0; )
+        {
+            at = end = at + LogFormat.HeaderBytes + bytes[at + 4] + (bytes[at + 5] << 8);
+            var left = LogFormat.BlockBytes - (at % LogFormat.BlockBytes);
+            at += left < LogFormat.HeaderBytes ? left : 0;
+        }
+
+        return end;
+    }
 
     /// <summary>Copies the files, as a process that is killed leaves them.</summary>
     public static string Copy(string store, string to)

@@ -116,7 +116,33 @@ public sealed class RecordTableTests : IDisposable
         Write("large", new string('x', 5000));
         _table.Drop(Slot.Of("dropped"));
         Assert.Empty(Save());
-        Assert.Equal(("", null, null), (Read("removed"), Read("large"), Read("dropped")));
+        Assert.Equal(("", null, ""), (Read("removed"), Read("large"), Read("dropped")));
+    }
+
+    [Fact]
+    public void Of_a_new_database_the_table_knows_what_is_absent_until_it_lacks_a_record_of_the_slot()
+    {
+        _table.BeginEmpty();
+        Write("{large}k", new string('x', 5000));
+        Write("{evicted}k", "one");
+        Assert.Equal((null, null, "", ""), (Read("{large}k"), Read("{large}other"), Read("{evicted}other"), Read("{quiet}k")));
+        for (var i = 0; i < 20_000; i++)
+        {
+            Write($"{{busy}}{i}", "two");
+        }
+
+        Assert.Equal((null, ""), (Read("{evicted}k"), Read("{quiet}k")));
+        _table.ForgetSaved();
+        Assert.Null(Read("{quiet}k"));
+    }
+
+    [Fact]
+    public void A_table_without_room_knows_nothing_of_a_slot_that_was_written()
+    {
+        var table = new RecordTable(bytesMax: 0);
+        table.BeginEmpty();
+        table.Write([new StoreChange(StoreKey.Data("k"), "one"u8.ToArray(), Delete: false)], new ShardShare(0, 1), areSaved: true);
+        Assert.False(table.TryRead(StoreKey.Data("k"), [], out _, out _));
     }
 
     private List<string> Save(Action? meanwhile = null, bool succeeds = true)

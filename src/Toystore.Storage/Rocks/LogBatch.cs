@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using Toystore.Core.Bytes;
+
+namespace Toystore.Storage.Rocks;
+
+/// <summary>
+/// Records that only the log gets, in the format of a native batch (db/write_batch.cc). Made here, they cost no call into RocksDB each. Not
+/// thread-safe.
+/// </summary>
+internal sealed class LogBatch
+{
+    private const byte PutTag = 1;
+    private const int LengthsBytesMax = 10;
+    private const int KeepBytes = 1 << 20;
+
+    private byte[] _bytes = new byte[LogFormat.NumbersBytes];
+    private int _length = LogFormat.NumbersBytes;
+    private uint _count;
+
+    /// <summary>The batch, until the next change.</summary>
+    public ReadOnlySpan<byte> Bytes
+    {
+        get
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(_bytes.AsSpan(sizeof(ulong)), _count);
+            return _bytes.AsSpan(0, _length);
+        }
+    }
+
+    /// <summary>Adds a record.</summary>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+    {
+        var needed = _length + 1 + LengthsBytesMax + key.Length + record.Length;
+        if (needed > _bytes.Length)
+        {
+            Array.Resize(ref _bytes, 2 * needed);
+        }
+
+        _bytes[_length++] = PutTag;
+        Append(key);
+        Append(record);
+        _count++;
+    }
+
+    /// <summary>Removes all records.</summary>
+    public void Clear()
+    {
+        (_length, _count) = (LogFormat.NumbersBytes, 0);
+        _bytes = _bytes.Length <= KeepBytes ? _bytes : new byte[_length];
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        _length += Varint.Write(_bytes.AsSpan(_length), (ulong)bytes.Length);
+        bytes.CopyTo(_bytes.AsSpan(_length));
+        _length += bytes.Length;
+    }
+}
