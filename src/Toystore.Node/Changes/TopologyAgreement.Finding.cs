@@ -82,7 +82,7 @@ internal sealed partial class TopologyAgreement
         if (!Acceptor.Founds)
         {
             Say(
-                $"This disk of {_setup.Self} is not its first, and has no topology: {Away(words)}. Once another member answers it gets the topology from there."
+                $"This disk of {_setup.Self} is not its first, and has no topology: {Away(words)}. Once another member answers it gets the topology from there.{(list.Nodes.Length == 1 ? " If it is the only member, restore its directory from a copy." : "")}"
             );
             return _timing.BetweenTries;
         }

@@ -131,8 +131,11 @@ internal sealed class SimulatedDisk
     /// <summary>A new, empty disk in the place of this one. Call it when no store is open.</summary>
     public void Wipe() => Replace(new SortedRecords(), level: 1);
 
-    /// <summary>Damages one of the records of an area that are on the platter. Returns which; null if there is none.</summary>
-    public StoreKey? DamageAny(StoreArea area, Damage damage, Chance chance)
+    /// <summary>
+    /// Damages one of the records of an area that are on the platter. Returns which; null if there is none, or if chance picks
+    /// <paramref name="spared"/>.
+    /// </summary>
+    public StoreKey? DamageAny(StoreArea area, Damage damage, Chance chance, StoreKey? spared = null)
     {
         var candidates = SyncedRecords(area).Select(record => record.Key).ToList();
         if (candidates.Count == 0)
@@ -141,6 +144,11 @@ internal sealed class SimulatedDisk
         }
 
         var key = chance.Pick(candidates);
+        if (key == spared)
+        {
+            return null;
+        }
+
         TryDamage(key, damage, chance);
         return key;
     }

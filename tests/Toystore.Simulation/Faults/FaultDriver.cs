@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Node.Changes;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Worlds;
@@ -87,7 +88,8 @@ internal sealed class FaultDriver
                 node.Disk.DamageAny(
                     fault.Severity < 0.1 ? StoreArea.System : StoreArea.Data,
                     fault.Severity < 0.5 ? Damage.FlippedBit : Damage.UnreadableBlock,
-                    _chance
+                    _chance,
+                    spared: _world.Nodes.Count == 1 ? HostedAcceptor.Place : null // nobody could give the topology back
                 );
                 break;
             case FaultKind.ClockJump:

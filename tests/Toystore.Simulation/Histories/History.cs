@@ -222,7 +222,7 @@ internal sealed class History
     private bool HeardEnough(WriteOp write) =>
         write.Attempts == 1
         && write.Options.Timeout is { } patience
-        && write.EndedAt - write.SentAt < patience * 0.4
+        && write.EndedAt - write.SentAt < patience / write.Timeouts * 0.4
         && _cluster.TogetherSince is { } since
         && since <= write.SentAt;
 

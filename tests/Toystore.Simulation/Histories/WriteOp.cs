@@ -68,6 +68,9 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     /// <summary>True if it was sent again without what its first try went by: then a coordinator may have looked more than once.</summary>
     public bool LooksAgain { get; set; }
 
+    /// <summary>The number of timeouts, one after the other, that the timeout in its options stands for.</summary>
+    public int Timeouts { get; set; } = 1;
+
     /// <summary>When its first dot reached a disk: what began later, it did not see.</summary>
     public long FirstDotAt { get; set; } = long.MaxValue;
 

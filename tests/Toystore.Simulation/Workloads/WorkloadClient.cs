@@ -212,7 +212,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     {
         var name = workload.NewName().Name;
         var options = new WriteOptions { Timeout = Plan.Patience * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
-        return History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, PickExpiry(node));
+        var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, PickExpiry(node));
+        write.Timeouts = 2;
+        return write;
     }
 
     private DateTimeOffset? PickExpiry(int node) =>

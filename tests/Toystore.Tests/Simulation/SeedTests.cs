@@ -145,6 +145,13 @@ public sealed class SeedTests
     [Fact]
     public void A_write_is_not_late_for_a_reading_that_its_clock_showed_before_it_was_set_back() => Assert.Null(Replay.Failure(11_007_307));
 
+    [Fact]
+    public void A_plain_write_may_leave_a_value_of_an_owner_that_is_silent_for_half_of_its_timeout() =>
+        Assert.Null(Replay.Failure(13_000_385));
+
+    [Fact]
+    public void The_only_copy_of_the_topology_is_spared_when_bits_flip() => Assert.Null(Replay.Failure(20_964));
+
     [Theory]
     [InlineData(13_002_634UL)]
     [InlineData(13_004_662UL)]
