@@ -215,9 +215,11 @@ public sealed class RedisTests : RealProcessTests
                 {
                     try
                     {
-                        return await client.StringSetAsync("key0", "after") && await client.StringGetAsync("key0") == "after";
+                        // The client keeps a request for the dead node for all of its timeout, which is a minute here.
+                        return await client.StringSetAsync("key0", "after").WaitAsync(TimeSpan.FromSeconds(2), Cancel)
+                            && await client.StringGetAsync("key0") == "after";
                     }
-                    catch (RedisException)
+                    catch (Exception problem) when (problem is RedisException or TimeoutException)
                     {
                         return false; // it was under way, or the client has not noticed yet
                     }

@@ -32,7 +32,7 @@ internal sealed record CampaignOptions
 /// </summary>
 internal sealed class MutationCampaign(TextWriter output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20); // ./check leaves a seed only what other tests do not need
 
     /// <summary>All were found.</summary>
     public const int AllFound = 0;

@@ -15,8 +15,8 @@ internal sealed record CampaignOptions
     /// <summary>Worlds that run at the same time, each on a thread of its own: one for each processor by default.</summary>
     public int Threads { get; init; } = Environment.ProcessorCount;
 
-    /// <summary>A run that takes longer in real time is held to be stuck and left behind: 5 minutes by default.</summary>
-    public TimeSpan RunTimeMax { get; init; } = TimeSpan.FromMinutes(5);
+    /// <summary>A run that takes longer in real time is held to be stuck and left behind: 20 minutes by default.</summary>
+    public TimeSpan RunTimeMax { get; init; } = TimeSpan.FromMinutes(20);
 
     /// <summary>
     /// True, by default: the result of every seed is kept, without its last events unless it failed: some hundred bytes a seed.
