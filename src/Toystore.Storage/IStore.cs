@@ -79,8 +79,14 @@ public interface IStore : IAsyncDisposable
     void Prefetch(ReadOnlySpan<Key> keys) { }
 
     /// <summary>
+    /// True if the store keeps no reference to a batch or its arrays once the write has completed, so that both can be used again.
+    /// </summary>
+    bool CopiesBatches => false;
+
+    /// <summary>
     /// Writes all of a batch or nothing of it (per slot). Batches of concurrent callers are joined into one synced write. A write cannot be
-    /// taken back: cancelling only ends the wait. The arrays of the batch must not be changed afterwards.
+    /// taken back: cancelling only ends the wait. The arrays of the batch must not be changed afterwards, unless the store
+    /// <see cref="CopiesBatches"/>.
     /// </summary>
     ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken);
 

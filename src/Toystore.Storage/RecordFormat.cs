@@ -30,13 +30,14 @@ public static class RecordFormat
             ? LargeRecord.Encode(key, container, flags)
             : Encode(key, container, flags);
 
-    /// <summary>Returns the record of a plain container with a small value.</summary>
-    internal static byte[] Encode(in StoreKey key, in PlainContainer container, ReadOnlySpan<byte> value)
+    /// <summary>Returns the length of the record of a plain container with a small value.</summary>
+    internal static int LengthOf(in PlainContainer container) => RecordFrame.HeaderLength + ContainerCodec.SizeOf(container);
+
+    /// <summary>Writes the record of a plain container with a small value, which fills <paramref name="record"/>.</summary>
+    internal static void Encode(in StoreKey key, in PlainContainer container, ReadOnlySpan<byte> value, Span<byte> record)
     {
-        var record = GC.AllocateUninitializedArray<byte>(RecordFrame.HeaderLength + ContainerCodec.SizeOf(container));
-        ContainerCodec.Write(container, value, record.AsSpan(RecordFrame.HeaderLength));
+        ContainerCodec.Write(container, value, record[RecordFrame.HeaderLength..]);
         RecordFrame.Seal(key, Kind, (byte)RecordFlags.None, record);
-        return record;
     }
 
     /// <summary>Returns the bytes of the container in a small record, as other nodes are sent it.</summary>

@@ -210,6 +210,9 @@ public sealed class RocksDbStore : IStore
     }
 
     /// <inheritdoc/>
+    public bool CopiesBatches => true;
+
+    /// <inheritdoc/>
     public void Prefetch(ReadOnlySpan<Key> keys)
     {
         for (var index = 0; index < _shards.Length; index++)

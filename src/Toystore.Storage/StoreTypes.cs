@@ -191,6 +191,10 @@ public sealed class StoreBatch
             if (_changes is null || _count == _changes.Length)
             {
                 Array.Resize(ref _changes, Math.Max(_count * 2, Math.Max(4, Expected)));
+            }
+
+            if (_count == 1)
+            {
                 _changes[0] = _only;
             }
 
@@ -200,6 +204,12 @@ public sealed class StoreBatch
         _count++;
         Bytes += change.Key.Key.Length + change.Bytes.Length;
         return this;
+    }
+
+    internal void Clear()
+    {
+        _changes?.AsSpan(0, _count).Clear();
+        (_only, _count, Bytes) = (default, 0, 0);
     }
 }
 

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Toystore.Core.Placement;
 
 /// <summary>
@@ -26,6 +28,11 @@ public sealed class Ring
     private readonly ulong[] _owned; // for each member, the slots that it owns in any stage, as bits
     private readonly Dictionary<NodeId, int> _indexes;
     private readonly int _evenCount; // of the owners of every slot, if none moves and all have as many; otherwise 0
+
+    // With an even count, the different lists of owners, and for each slot the number of its list. A small cluster has few lists, so these
+    // two stay in the processor's cache as the owners of all slots do not.
+    private readonly NodeId[] _lists = [];
+    private readonly ushort[] _listOfSlot = [];
 
     /// <summary>Builds the ring of a topology.</summary>
     public Ring(Topology topology)
@@ -107,6 +114,11 @@ public sealed class Ring
             topology.Placements.Stages.ContainsAnyExcept(MoveStage.Settled) || _allCounts.ContainsAnyExcept(_allCounts[0])
                 ? 0
                 : _allCounts[0];
+        if (_evenCount > 0)
+        {
+            (_lists, _listOfSlot) = DifferentLists();
+        }
+
         foreach (var since in topology.Placements.Tenures.Since)
         {
             LastChange = Math.Max(LastChange, since);
@@ -156,7 +168,9 @@ public sealed class Ring
     /// floors. The same as <see cref="Owners"/> while the slot is settled.
     /// </summary>
     public ReadOnlySpan<NodeId> AllOwners(Slot slot) =>
-        _evenCount > 0 ? _owners.AsSpan(slot.Index * _evenCount, _evenCount) : _owners.AsSpan(_starts[slot.Index], _allCounts[slot.Index]);
+        _evenCount > 0
+            ? _lists.AsSpan(_listOfSlot[slot.Index] * _evenCount, _evenCount)
+            : _owners.AsSpan(_starts[slot.Index], _allCounts[slot.Index]);
 
     /// <summary>
     /// Returns the owners of a slot in any stage, then every other member in the order in which they stand in for an owner
@@ -212,6 +226,33 @@ public sealed class Ring
         }
 
         return count;
+    }
+
+    private (NodeId[] Lists, ushort[] ListOfSlot) DifferentLists()
+    {
+        var (lists, listOfSlot, numbers) = (new List<NodeId>(), new ushort[Slot.Count], new Dictionary<ulong, ushort>());
+        for (var slot = 0; slot < Slot.Count; slot++)
+        {
+            var owners = _owners.AsSpan(slot * _evenCount, _evenCount);
+            var hash = 0UL;
+            foreach (var position in _positions.AsSpan(slot * _evenCount, _evenCount))
+            {
+                hash = (hash * 65_537) + position;
+            }
+
+            if (
+                !numbers.TryGetValue(hash, out var number)
+                || !owners.SequenceEqual(CollectionsMarshal.AsSpan(lists).Slice(number * _evenCount, _evenCount))
+            )
+            {
+                numbers[hash] = number = (ushort)(lists.Count / _evenCount);
+                lists.AddRange(owners);
+            }
+
+            listOfSlot[slot] = number;
+        }
+
+        return ([.. lists], listOfSlot);
     }
 
     private ReadOnlySpan<Slot> Of(MemberSlots lists, NodeId node) => _indexes.TryGetValue(node, out var index) ? lists[index] : [];

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Storage;
 
@@ -16,29 +15,25 @@ internal sealed class KeyTurns<THeld>
     where THeld : struct
 {
     private const int PooledMax = 1024;
+    private const int Buckets = 2048; // the bounds on requests keep the chains short
 
-    // Guards the dictionary, the pool, and every turn's queue and counts.
+    // Guards the table, the pool, and every turn's queue and counts. The turns are their own entries in the table: a dictionary would copy
+    // each place twice more, and compare the keys again to remove it.
     private readonly Lock _lock = new();
-    private readonly Dictionary<Name, Turn> _turns = [];
+    private readonly Chain[] _turns = new Chain[Buckets];
     private readonly Stack<Turn> _pool = new();
+    private int _count;
     private Bar? _bar;
 
     /// <summary>The number of keys that are being changed.</summary>
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _turns.Count;
-            }
-        }
-    }
+    public int Count => Volatile.Read(ref _count);
 
     /// <summary>The turn of one key, and the writes of the key that are under way.</summary>
     internal sealed class Turn
     {
-        internal Name Name;
+        internal StoreKey Place;
+        internal int Hash;
+        internal Turn? Next; // in its chain
         internal bool Taken;
         internal bool HasRotted;
         internal int WritesUnderway;
@@ -50,19 +45,6 @@ internal sealed class KeyTurns<THeld>
 
         // For the group that holds the turn: the number of its last write of the key. It is stale at any other time.
         internal int InGroup;
-    }
-
-    /// <summary>The place of a copy with its hash, so that a turn is removed without hashing its key again.</summary>
-    internal readonly struct Name(in StoreKey place) : IEquatable<Name>
-    {
-        public readonly StoreKey Place = place;
-        private readonly int _hash = place.GetHashCode();
-
-        public bool Equals(Name other) => Place == other.Place;
-
-        public override bool Equals(object? obj) => obj is Name other && Equals(other);
-
-        public override int GetHashCode() => _hash;
     }
 
     /// <summary>Waits for the key's turn. End it with <see cref="Leave"/>.</summary>
@@ -136,7 +118,7 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
-            _turns.GetValueOrDefault(new Name(place))?.HasRotted = true;
+            Find(place, place.GetHashCode())?.HasRotted = true;
         }
     }
 
@@ -257,14 +239,28 @@ internal sealed class KeyTurns<THeld>
 
     private Bar? BarOver(in StoreKey place) => _bar is { } bar && bar.Covers(place) ? bar : null;
 
+    private ref Turn? FirstOf(int hash) => ref _turns[hash & (Buckets - 1)].First;
+
+    private Turn? Find(in StoreKey place, int hash)
+    {
+        var turn = FirstOf(hash);
+        while (turn is not null && (turn.Hash != hash || turn.Place != place))
+        {
+            turn = turn.Next;
+        }
+
+        return turn;
+    }
+
     private Turn TurnOf(in StoreKey place)
     {
-        var name = new Name(place);
-        ref var turn = ref CollectionsMarshal.GetValueRefOrAddDefault(_turns, name, out _);
-        if (turn is null)
+        var hash = place.GetHashCode();
+        if (Find(place, hash) is not { } turn)
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
-            turn.Name = name;
+            turn.Place = place;
+            (turn.Hash, turn.Next, FirstOf(hash)) = (hash, FirstOf(hash), turn);
+            _count++;
         }
 
         return turn;
@@ -306,7 +302,26 @@ internal sealed class KeyTurns<THeld>
         }
     }
 
-    private bool IsAnyUnder(Bar bar) => _turns.Keys.Any(name => bar.Covers(name.Place));
+    private bool IsAnyUnder(Bar bar)
+    {
+        foreach (var chain in _turns)
+        {
+            for (var turn = chain.First; turn is not null; turn = turn.Next)
+            {
+                if (bar.Covers(turn.Place))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    private struct Chain
+    {
+        public Turn? First;
+    }
 
     private sealed record Bar(Func<StoreKey, bool> Covers)
     {
@@ -323,9 +338,20 @@ internal sealed class KeyTurns<THeld>
         }
 
         (turn.FirstFailed, turn.LastFailed) = (0, 0);
-        _turns.Remove(turn.Name);
-        LookAtBar();
-        (turn.Name, turn.HasRotted) = (default, false);
+        ref var link = ref FirstOf(turn.Hash);
+        while (link != turn)
+        {
+            link = ref link!.Next;
+        }
+
+        link = turn.Next;
+        _count--;
+        if (BarOver(turn.Place) is not null)
+        {
+            LookAtBar();
+        }
+
+        (turn.Place, turn.Next, turn.HasRotted) = (default, null, false);
         if (_pool.Count < PooledMax)
         {
             _pool.Push(turn);

@@ -18,17 +18,23 @@ internal sealed partial class Replica
     /// Writes that replace the value of a plain copy (<see cref="PlainContainer"/>) and are handed to the store together, by the
     /// <see cref="CopyRules"/> of a single change. Only writes that need not wait can join. Nothing may be awaited between the first one
     /// and <see cref="WriteAsync"/>: until then the group holds the turns of its copies, and no mark rises. Not thread-safe. Can be used
-    /// again once a write has ended.
+    /// again once a write has ended, and nobody needs the bytes that <see cref="TryChanged"/> has returned.
     /// </summary>
     internal sealed class Group(Replica replica, Durability durability)
     {
         /// <summary>The size of the largest value that can join, in bytes.</summary>
         public const int ValueBytesMax = 4 * 1024;
 
+        private const int RecordsBytesMax = 64 * 1024;
+
+        private readonly bool _reuses = replica.Store.CopiesBatches;
         private readonly List<Member> _members = [];
         private readonly List<Part> _parts = [];
+        private readonly Stack<StoreBatch> _spareBatches = [];
         private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
         private readonly byte[] _peeked = new byte[ValueBytesMax + 512];
+        private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
+        private int _recordsBytes; // also of those that did not fit
         private ClusterSnapshot? _begun;
         private UnixTime _now;
         private int _phase;
@@ -171,15 +177,35 @@ internal sealed partial class Replica
         /// <summary>Forgets the writes, whose outcomes are known.</summary>
         public void Clear()
         {
-            (_begun, _latest) = (null, null);
+            if (_reuses)
+            {
+                KeepMemory();
+            }
+
+            (_begun, _latest, _recordsBytes) = (null, null, 0);
             _members.Clear();
             _parts.Clear();
             _storing.Clear();
         }
 
+        private void KeepMemory()
+        {
+            foreach (var part in _parts)
+            {
+                part.Batch.Clear();
+                _spareBatches.Push(part.Batch);
+            }
+
+            if (_records.Length < Math.Min(_recordsBytes, RecordsBytesMax))
+            {
+                _records = new byte[Math.Min(2 * _recordsBytes, RecordsBytesMax)];
+            }
+        }
+
+        // The container outlives the group's memory, so it gets bytes of its own.
         private static Container Decode(in Member member)
         {
-            var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(member.Record), out var container, out _);
+            var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(member.Record).ToArray(), out var container, out _);
             Invariant.Require(isSound, "a record that was just made can be read");
             return container;
         }
@@ -238,7 +264,10 @@ internal sealed partial class Replica
 
         private bool Add(in StoreKey place, ReadOnlySpan<byte> value, bool isNew)
         {
-            var record = RecordFormat.Encode(place, _copy, value);
+            var length = RecordFormat.LengthOf(_copy);
+            var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
+            _recordsBytes += length;
+            RecordFormat.Encode(place, _copy, value, record.Span);
             var part = PartFor(replica.Store.PartOf(place.Slot));
             var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
             _parts[part].Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree });
@@ -270,7 +299,9 @@ internal sealed partial class Replica
                 }
             }
 
-            _parts.Add(new Part(number, new StoreBatch { Expected = _expected - _members.Count }));
+            _parts.Add(
+                new Part(number, _spareBatches.TryPop(out var spare) ? spare : new StoreBatch { Expected = _expected - _members.Count })
+            );
             return _parts.Count - 1;
         }
 
@@ -355,10 +386,10 @@ internal sealed partial class Replica
             Refused,
         }
 
-        private struct Member(Turn turn, byte[] record, Dot newest, int part)
+        private struct Member(Turn turn, ReadOnlyMemory<byte> record, Dot newest, int part)
         {
             public readonly Turn Turn = turn;
-            public readonly byte[] Record = record;
+            public readonly ReadOnlyMemory<byte> Record = record;
             public readonly Dot Newest = newest; // none if it was minted elsewhere
             public readonly int Part = part;
             public WriteTrace Trace;

@@ -28,7 +28,8 @@ internal sealed class BatchedWrites
     private readonly WriteOutcome _doneHere;
     private readonly List<BatchedWrite> _writes = [];
     private readonly Func<bool> _areDone;
-    private Replica.Group? _group; // null if the store still uses the last one
+    private Replica.Group? _group; // null if the store, or a call to another owner, may still use the last one
+    private Replica.Group? _spare; // an earlier one that nobody uses any more; set on any thread
     private Task? _storing; // null if the store has answered
     private BatchCalls? _calls;
 
@@ -102,19 +103,15 @@ internal sealed class BatchedWrites
         // An owner that answers late is asked again, write by write, while others can still stand in for it.
         await calls.UntilAsync(Deadline.After(deadline.Remaining(_parts.Time) / 4, _parts.Time), _areDone);
         var missed = Conclude();
-        if (missed.Count > 0)
-        {
-            _ = BringMissedAsync(cluster, calls, missed, deadline);
-        }
-
-        foreach (var (write, outcome) in GoOn(cluster, deadline))
+        var going = GoOn(cluster, deadline);
+        (var group, _group) = (going is null && _storing is null ? _group : null, null);
+        _ = BringMissedAsync(cluster, calls, missed, group, deadline);
+        foreach (var (write, outcome) in going ?? [])
         {
             // A write that nobody stored may find a better coordinator.
             var ended = await outcome;
             CollectionsMarshal.AsSpan(_writes)[write].Outcome = ended is WriteOutcome.NotDone ? null : ended;
         }
-
-        _group = _storing is null ? _group : null;
     }
 
     // A disk that hangs keeps a client waiting no longer than it would with a single write.
@@ -138,7 +135,7 @@ internal sealed class BatchedWrites
             return default;
         }
 
-        _group ??= new Replica.Group(_parts.Replica, _parts.Limits.Durability.ToStore());
+        _group ??= Interlocked.Exchange(ref _spare, null) ?? new Replica.Group(_parts.Replica, _parts.Limits.Durability.ToStore());
         _group.Expect(Count, cluster);
         var keys = new Prefetching(_parts.Store);
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
@@ -246,7 +243,7 @@ internal sealed class BatchedWrites
     // Returns the requests to owners that have not stored a write that is done.
     private List<int> Conclude()
     {
-        var missed = new List<int>();
+        var missed = new List<int>(_calls!.AreOver ? 0 : Count);
         var done = default(WriteOutcome);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -268,10 +265,10 @@ internal sealed class BatchedWrites
         return missed;
     }
 
-    // Goes on with the writes that too few owners have stored.
-    private List<(int Write, Task<WriteOutcome?> Outcome)> GoOn(ClusterSnapshot cluster, Deadline deadline)
+    // Goes on with the writes that too few owners have stored. Returns null if there are none.
+    private List<(int Write, Task<WriteOutcome?> Outcome)>? GoOn(ClusterSnapshot cluster, Deadline deadline)
     {
-        var going = new List<(int, Task<WriteOutcome?>)>();
+        List<(int, Task<WriteOutcome?>)>? going = null;
         for (var index = 0; index < _writes.Count; index++)
         {
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
@@ -279,7 +276,9 @@ internal sealed class BatchedWrites
             {
                 var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), AnswersTo(cluster, write));
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
-                going.Add((index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, write.Slot, change, before, deadline).AsTask()));
+                (going ??= []).Add(
+                    (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, write.Slot, change, before, deadline).AsTask())
+                );
             }
         }
 
@@ -298,16 +297,30 @@ internal sealed class BatchedWrites
         return answers;
     }
 
-    // Clients do not wait for the last owners. Once these have answered, what they have not stored is sent again, or kept for them.
-    private async Unawaited BringMissedAsync(ClusterSnapshot cluster, BatchCalls calls, List<int> missed, Deadline deadline)
+    // Clients do not wait for the last owners. Once these have answered, what they have not stored is sent again, or kept for them. The
+    // requests have their bytes in the group, so that is used again only if every one of them was stored.
+    private async Unawaited BringMissedAsync(
+        ClusterSnapshot cluster,
+        BatchCalls calls,
+        List<int> missed,
+        Replica.Group? group,
+        Deadline deadline
+    )
     {
-        await calls.UntilAsync(deadline);
+        await (missed.Count > 0 ? calls.UntilAsync(deadline) : default);
         foreach (var number in missed)
         {
             if (calls[number] is { Reply: not PeerReply.Stored } call)
             {
+                group = null;
                 _coordinator.BringMissed(cluster, ((PeerRequest.StorePlain)call.Request).ToStore()!, call.To);
             }
+        }
+
+        if (group is not null)
+        {
+            group.Clear();
+            Volatile.Write(ref _spare, group);
         }
     }
 

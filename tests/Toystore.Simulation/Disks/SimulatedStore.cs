@@ -146,6 +146,9 @@ internal sealed class SimulatedStore : IStore
     }
 
     /// <inheritdoc/>
+    public bool CopiesBatches => true;
+
+    /// <inheritdoc/>
     public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
         RequireKey(key);
@@ -193,11 +196,10 @@ internal sealed class SimulatedStore : IStore
         }
 
         var done = call.Begin(cancellationToken);
-        var isWhole = BitOperations.IsPow2(involved);
         for (; involved != 0 && !_life.IsOver; involved &= involved - 1)
         {
             var shard = BitOperations.TrailingZeroCount(involved);
-            _writers[shard].Enqueue(new WritePart(call, new LogPart(isWhole ? batch : PartOf(batch, shard))));
+            _writers[shard].Enqueue(new WritePart(call, new LogPart(PartOf(batch, shard))));
         }
 
         return done;
@@ -338,6 +340,7 @@ internal sealed class SimulatedStore : IStore
 
     private int ShardOf(Slot slot) => slot.Index % _writers.Length;
 
+    // A copy, as RocksDB makes one: the node reuses its batches.
     private StoreBatch PartOf(StoreBatch batch, int shard)
     {
         var part = new StoreBatch { MakesRoom = batch.MakesRoom };
@@ -345,7 +348,7 @@ internal sealed class SimulatedStore : IStore
         {
             if (ShardOf(change.Key.Slot) == shard)
             {
-                _ = change.Delete ? part.Delete(change.Key, change.Tree) : part.Put(change.Key, change.Bytes, change.Tree);
+                _ = change.Delete ? part.Delete(change.Key, change.Tree) : part.Put(change.Key, change.Bytes.ToArray(), change.Tree);
             }
         }
 

@@ -241,6 +241,14 @@ internal static class BatchMutations
                 new Edit(Writes, "stored >= write.Needed", "stored >= (IsPlanted ? 1 : write.Needed)")
             ),
             new(
+                "batch-reuses-what-is-missed",
+                "The memory of a batch is used again while a write in it is still being brought to an owner that has missed it.",
+                new Edit(Writes, "group = null; _coordinator.BringMissed(", "group = IsPlanted ? group : null; _coordinator.BringMissed(")
+            )
+            {
+                MayEscape = "a connection has to write again between the owner's failure and its hint: SharedBatchTests has the case",
+            },
+            new(
                 "batch-counts-refusals",
                 "An owner that answers counts as one that has stored the write, whatever it says.",
                 new Edit(

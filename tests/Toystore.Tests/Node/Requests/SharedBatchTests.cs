@@ -122,6 +122,31 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
+    public void A_write_that_an_owner_has_missed_keeps_its_value_while_the_batch_is_used_again() =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Nodes[0].Store.CopiesBatches = true;
+            cluster.Link(0, 2).Rule = static request => Passes(request) ? Passage.Deliver : Passage.LoseRequest;
+            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
+            for (var round = 0; round < 20; round++)
+            {
+                Assert.True(
+                    round == 3 ? batch.TryWrite("lww:missed", "this"u8.ToArray()) : batch.TryWrite("lww:stored", "that"u8.ToArray())
+                );
+                await batch.EndAsync();
+                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+                batch.Clear();
+                await cluster.PassAsync(round == 3 ? 2_100 : 300);
+            }
+
+            var hint = await cluster.Nodes[0].Store.GetAsync(StoreKey.Hint(cluster.Nodes[2].Id, "lww:missed"), CancellationToken.None);
+            Assert.Contains("this", Encoding.Latin1.GetString(hint.Bytes.Span), StringComparison.Ordinal);
+
+            static bool Passes(PeerRequest request) =>
+                request is PeerRequest.ReadLast || (request is PeerRequest.StorePlain write && write.Key == "lww:stored");
+        });
+
+    [Fact]
     public void A_write_that_one_owner_refuses_goes_on_alone() =>
         TestCluster.Run(async cluster =>
         {

@@ -45,6 +45,8 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>Called before a write is done.</summary>
     public Action<StoreBatch>? BeforeWrite { get; set; }
 
+    public bool CopiesBatches { get; set; }
+
     public SlotTrees Trees => kept.Trees;
 
     public int Level => kept.Level;
@@ -171,6 +173,7 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
 
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
+        batch = CopiesBatches ? CopyOf(batch) : batch;
         Asked.Add((batch, durability));
         WhenAsked?.Invoke(batch);
         if (!_holdsWrites)
@@ -255,5 +258,16 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         }
 
         return ruled;
+    }
+
+    private static StoreBatch CopyOf(StoreBatch batch)
+    {
+        var copy = new StoreBatch { MakesRoom = batch.MakesRoom };
+        foreach (var change in batch.Changes)
+        {
+            copy.Add(change with { Bytes = change.Bytes.ToArray() });
+        }
+
+        return copy;
     }
 }
