@@ -63,7 +63,7 @@ internal static class RedisComparison
     // An open loop, which counts the time that a request has to wait before it is sent as well.
     private static async Task<string> LatencyAsync(int rounds, BenchCluster cluster)
     {
-        string[] words = ["--redis", "--connections", "50", "--duration", "4s", "--warmup", "1s"];
+        string[] words = ["--redis", "--connections", "50", "--duration", "4s", "--warmup", "3s"]; // the load compiles its own code
         var found = new List<(double Rate, double Reads, double Writes)>();
         for (var round = 0; round < rounds; round++)
         {

@@ -10,9 +10,10 @@ namespace Toystore.Storage;
 /// </summary>
 /// <remarks>
 /// Order: two writes to the same slot take effect in the order in which <see cref="WriteAsync"/> was called, even if they differ in
-/// durability. Between slots there is no order, unless the caller waits for one write before the next. Visibility: a record is readable
-/// once its write has completed (for <see cref="Durability.Fsync"/>: once it is on disk), never before. A view of several slots has, slot
-/// by slot, all or nothing of a write under way.
+/// durability; only a write of <see cref="StoreArea.System"/> alone may be overtaken, by those that do not touch that area. Between slots
+/// there is no order, unless the caller waits for one write before the next. Visibility: a record is readable once its write has completed
+/// (for <see cref="Durability.Fsync"/>: once it is on disk), never before. A view of several slots has, slot by slot, all or nothing of a
+/// write under way.
 /// </remarks>
 public interface IStore : IAsyncDisposable
 {

@@ -9,7 +9,7 @@ internal sealed unsafe partial class Shard
 {
     private const int SavedAtOnce = 128;
     private const long LogBytesMost = 256 << 20;
-    private const long UnsyncedBytesFew = 256 << 10;
+    private const long UnsyncedBytesFew = 32 << 10;
     private const int SyncsAhead = 4;
 
     // Locks are taken in this order: _trimming, _writing, _saving.
@@ -26,8 +26,32 @@ internal sealed unsafe partial class Shard
     /// <summary>True if scans fail until the database is opened again: it refuses unsaved records, and can get them from the log.</summary>
     public bool NeedsReplay => _isStuck && !_isLogInDoubt;
 
+    /// <summary>True if a sync of the log would take long.</summary>
+    public bool HasMuchUnsynced => _log?.UnsyncedBytes > UnsyncedBytesFew && Trouble is null;
+
     // The more keys are in use, the longer it takes until they are written again, which is what deferring saves. A start has to replay it.
     private long LogBytesMax => Math.Max(_tuning.LogBytesMin, Math.Min(LogBytesMost, 4 * Records.UnsavedBytes));
+
+    /// <summary>Syncs the log while writes go on, to leave little for a sync that they have to wait for.</summary>
+    public void SyncAhead()
+    {
+        if (!_gate.TryEnter())
+        {
+            return;
+        }
+
+        try
+        {
+            for (var syncs = 0; syncs < SyncsAhead && HasMuchUnsynced; syncs++)
+            {
+                SyncLog();
+            }
+        }
+        finally
+        {
+            _gate.Exit();
+        }
+    }
 
     /// <summary>Gives back the room that the log takes, unless that is little. For the thread that holds the pen only.</summary>
     public void TrimLog()
@@ -168,14 +192,7 @@ internal sealed unsafe partial class Shard
     private string? SwitchLog()
     {
         var next = _log!.CreateNext();
-
-        // Writes wait for the last sync, so those before it leave it as little as they can.
-        for (var (syncs, synced) = (0, 0L); syncs < SyncsAhead && _log.Length - synced > UnsyncedBytesFew; syncs++)
-        {
-            synced = _log.Length;
-            SyncLog();
-        }
-
+        SyncAhead();
         lock (_writing)
         {
             SyncLog();

@@ -33,11 +33,15 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     private ulong _synced; // the number of the last change on the disk; 0 for none
     private long _length;
     private long _lengthBefore; // the last batch
+    private long _lengthSynced;
     private long _zerosEnd; // the file's length, if that is more than what its records take
     private NativeError _failure; // of a sync; a later one would succeed without having written the same bytes
 
     /// <summary>The length of the current file.</summary>
     public long Length => Volatile.Read(ref _length);
+
+    /// <summary>The number of bytes that the next sync has to write, roughly.</summary>
+    public long UnsyncedBytes => Length - Volatile.Read(ref _lengthSynced);
 
     /// <summary>Appends the bytes of a native batch. After an error nothing more may be appended.</summary>
     public NativeError Append(ReadOnlySpan<byte> batch)
@@ -79,12 +83,13 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     }
 
     /// <summary>
-    /// Writes zeros ahead of the records, where the last batch was small and the next ones are likely to be synced. A sync takes half the
-    /// time if it changes neither the length of the file nor its list of blocks. For the thread that appends only.
+    /// Writes zeros ahead of the records if the last batch is small and all before it are synced, so that the next ones are likely to be
+    /// the same. A sync takes half the time if it changes neither the length of the file nor its list of blocks. For the thread that
+    /// appends only.
     /// </summary>
     public void PrepareForSyncs()
     {
-        if (_length < _zerosEnd || _length - _lengthBefore > BlockBytes)
+        if (_length < _zerosEnd || _length - _lengthBefore > BlockBytes || UnsyncedBytes > _length - _lengthBefore)
         {
             return;
         }
@@ -105,7 +110,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         lock (_syncing)
         {
-            var written = Volatile.Read(ref _written);
+            var (length, written) = (Length, Volatile.Read(ref _written));
             if (_current is null || written == _synced || _failure.Kind != NativeErrorKind.None)
             {
                 return _failure;
@@ -115,6 +120,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
             {
                 DirectorySync.SyncData(_current.File);
                 Volatile.Write(ref _synced, written);
+                Volatile.Write(ref _lengthSynced, length);
             }
             catch (IOException problem)
             {
@@ -151,7 +157,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         lock (_syncing)
         {
-            (var full, _current, _length, _zerosEnd) = (_current!, next, 0, 0);
+            (var full, _current, _length, _lengthSynced, _zerosEnd) = (_current!, next, 0, 0, 0);
             full.File.Dispose();
             return full.Path;
         }

@@ -19,6 +19,10 @@ namespace Toystore.Storage.Rocks;
 /// writes at once. It also writes the next few groups that gather in the meantime, as long as none of them needs a sync.
 /// </para>
 /// <para>
+/// The node syncs its own state about once a second, which takes along all that clients have written without a sync. These would stand
+/// still for tens of milliseconds. So such a request is <em>postponed</em>: the writer thread first syncs the log without the pen.
+/// </para>
+/// <para>
 /// The thread that holds the pen is also the one writer of the trees of the shard's slots (<see cref="SlotTrees"/>), and runs visits
 /// between two groups.
 /// </para>
@@ -40,13 +44,15 @@ internal sealed partial class ShardWriter
     private readonly DiskRoom _room;
     private readonly long _reserve;
     private readonly WriteTally _tally;
+    private readonly WriteTally _syncsAhead;
     private readonly Thread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards _waiting, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _penTaken. The thread that took the pen owns _group and
-    // _visits.
+    // Guards _waiting, _postponed, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _penTaken. The thread that took the pen owns
+    // _group and _visits.
     private readonly object _lock = new();
     private readonly Queue<WriteRequest> _waiting = new();
+    private readonly Queue<WriteRequest> _postponed = new();
     private readonly Queue<VisitRequest> _visitsWaiting = new();
     private readonly List<WriteRequest> _group = new(GroupRequestsMax);
     private readonly List<VisitRequest> _visits = [];
@@ -60,7 +66,7 @@ internal sealed partial class ShardWriter
     {
         (_shard, _share, _trees, _room, _reserve) = (shard, share, trees, room, reserve);
         shard.Stuck += LookAgain;
-        _tally = new WriteTally(time);
+        (_tally, _syncsAhead) = (new WriteTally(time), new WriteTally(time));
         _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{share.Index}") };
         _thread.Start();
     }
@@ -68,8 +74,8 @@ internal sealed partial class ShardWriter
     /// <summary>The counts of what the writer has written.</summary>
     public StoreWork Written => _tally.Work;
 
-    /// <summary>The time that the current write has taken so far; zero if there is none.</summary>
-    public TimeSpan UnderWay => _tally.UnderWay;
+    /// <summary>The time that the current write or sync has taken so far; zero if there is none.</summary>
+    public TimeSpan UnderWay => new(Math.Max(_tally.UnderWay.Ticks, _syncsAhead.UnderWay.Ticks));
 
     // True if the next group may take long, so that no caller should write it. Requires the lock.
     private bool NeedsThread => _syncsWaiting > 0 || _visitsWaiting.Count > 0 || _lookAgain || _shard.Trouble is not null;
@@ -85,8 +91,19 @@ internal sealed partial class ShardWriter
                 return;
             }
 
-            _waiting.Enqueue(request);
-            _syncsWaiting += request.Durability == Durability.Fsync ? 1 : 0;
+            if (request.HasOnlySystem && (_postponed.Count > 0 || (request.Durability == Durability.Fsync && _shard.HasMuchUnsynced)))
+            {
+                _postponed.Enqueue(request);
+                Monitor.Pulse(_lock);
+                return;
+            }
+
+            if (request.HasSystem)
+            {
+                EndPostponing();
+            }
+
+            Add(request);
             if (GatheredWrites.Includes(this))
             {
                 request.Thread = Environment.CurrentManagedThreadId;
@@ -182,22 +199,52 @@ internal sealed partial class ShardWriter
         return _ended.Task;
     }
 
+    // Requires the lock.
+    private void Add(WriteRequest request)
+    {
+        _waiting.Enqueue(request);
+        _syncsWaiting += request.Durability == Durability.Fsync ? 1 : 0;
+    }
+
+    // Requires the lock.
+    private void EndPostponing()
+    {
+        while (_postponed.TryDequeue(out var request))
+        {
+            Add(request);
+        }
+    }
+
     private void Work()
     {
-        while (WaitForGroup())
+        while (WaitForWork(out var hasPen))
         {
-            WriteAndSettle(continues: false);
+            if (hasPen)
+            {
+                WriteAndSettle(continues: false);
+                continue;
+            }
+
+            _syncsAhead.Begin();
+            _shard.SyncAhead();
+            _syncsAhead.End();
+            lock (_lock)
+            {
+                EndPostponing();
+            }
         }
 
         _shard.Dispose();
         _ended.SetResult();
     }
 
-    private bool WaitForGroup()
+    // Returns false at the end. Otherwise the thread has the pen and a group, or requests are postponed.
+    private bool WaitForWork(out bool hasPen)
     {
         lock (_lock)
         {
-            while (_penTaken || (_waiting.Count == 0 && _visitsWaiting.Count == 0 && !_lookAgain))
+            hasPen = false;
+            while (_postponed.Count == 0 && (_penTaken || (_waiting.Count == 0 && _visitsWaiting.Count == 0 && !_lookAgain)))
             {
                 if (_ending && !_penTaken)
                 {
@@ -214,8 +261,12 @@ internal sealed partial class ShardWriter
                 }
             }
 
-            _lookAgain = false;
-            TakeGroup();
+            if (_postponed.Count == 0)
+            {
+                (_lookAgain, hasPen) = (false, true);
+                TakeGroup();
+            }
+
             return true;
         }
     }

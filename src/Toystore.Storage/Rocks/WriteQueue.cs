@@ -65,19 +65,27 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
     /// </summary>
     public bool MayUseReserve { get; private set; }
 
+    /// <summary>True if the request changes <see cref="StoreArea.System"/>.</summary>
+    public bool HasSystem { get; private set; }
+
+    /// <summary>True if the request changes nothing but <see cref="StoreArea.System"/>.</summary>
+    public bool HasOnlySystem { get; private set; }
+
     /// <summary>The number of the thread that has held the request back and may go on with its caller; 0 for none.</summary>
     public int Thread { get; set; }
 
     /// <summary>Prepares the request for a batch in which <paramref name="shards"/> writers have a part. Returns its outcome.</summary>
     public ValueTask<StoreWrite> Begin(StoreBatch batch, Durability durability, int shards, CancellationToken cancellationToken)
     {
-        var puts = false;
+        var (puts, system) = (false, 0);
         foreach (ref readonly var change in batch.Changes)
         {
+            system += change.Key.Area == StoreArea.System ? 1 : 0;
             puts |= !change.Delete && change.Key.Area != StoreArea.System;
         }
 
         (Batch, Durability, Bytes, MayUseReserve) = (batch, durability, batch.Bytes, batch.MakesRoom || !puts);
+        (HasSystem, HasOnlySystem) = (system > 0, system == batch.Changes.Length);
         return Begin(shards, cancellationToken);
     }
 
@@ -85,6 +93,7 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
     public ValueTask<StoreWrite> Begin(StorePlace place, CancellationToken cancellationToken)
     {
         (Batch, Durability, Bytes, MayUseReserve, Place) = (null, Durability.Fsync, 0, true, place);
+        HasSystem = HasOnlySystem = place.Area == StoreArea.System;
         return Begin(1, cancellationToken);
     }
 

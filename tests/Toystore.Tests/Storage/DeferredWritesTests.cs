@@ -142,6 +142,41 @@ public sealed class DeferredWritesTests : IDisposable
         await AssertHoldsAsync(again, new() { ["{s}a"] = 2, ["{s}b"] = 2 });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_synced_write_of_the_nodes_state_that_is_postponed_is_not_overtaken_by_the_next_one(bool withKey)
+    {
+        await using var store = Open(_temporary["store"]);
+        var state = StoreKey.System("state");
+        for (var round = 0; round < 10; round++)
+        {
+            await WriteAsync(store, round, 100_000, "unsynced");
+            var first = store.WriteAsync(new StoreBatch().Put(state, "first"u8.ToArray()), Durability.Fsync, Cancel);
+            var next = new StoreBatch().Put(state, "next"u8.ToArray());
+            var second = store.WriteAsync(withKey ? next.Put(StoreKey.Data("k"), new byte[1]) : next, Durability.Os, Cancel);
+            Assert.Equal((StoreWrite.Done, StoreWrite.Done), (await first, await second));
+            Assert.Equal("next"u8.ToArray(), (await store.GetAsync(state, Cancel)).Bytes.ToArray());
+        }
+    }
+
+    [Fact]
+    public async Task A_synced_write_of_the_nodes_state_that_is_postponed_survives_a_power_cut_with_all_before_it()
+    {
+        using var disk = new PowerCutDisk();
+        await using (var store = Open(disk["store"]))
+        {
+            await WriteAsync(store, 1, 40_000, "unsynced");
+            var state = new StoreBatch().Put(StoreKey.System("state"), new byte[1]);
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(state, Durability.Fsync, Cancel));
+            disk.CutPower(letGo: () => store.DisposeAsync().AsTask().Wait(Cancel));
+        }
+
+        await using var again = Open(disk["store"]);
+        Assert.Equal(StoreReadStatus.Found, (await again.GetAsync(StoreKey.System("state"), Cancel)).Status);
+        await AssertHoldsAsync(again, new() { ["unsynced"] = 1 });
+    }
+
     [Fact]
     public async Task Scans_show_unsaved_records_on_a_disk_so_full_that_the_database_takes_none()
     {
