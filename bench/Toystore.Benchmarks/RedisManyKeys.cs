@@ -6,7 +6,8 @@ namespace Toystore.Benchmarks;
 internal static class RedisManyKeys
 {
     private const int FirstPort = 20_600;
-    private const int Requests = 3_000_000; // twice what a file of the log holds, so that saving and merging are paid for
+    private const int Reads = 2_000_000;
+    private const int Writes = 6_000_000; // four files of the log, after which RocksDB merges, so that each round pays for that
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
@@ -25,8 +26,8 @@ internal static class RedisManyKeys
                 await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{keys:N0} keys: {rate:N0} new ones a second"));
             }
 
-            await CompareAsync(output, rounds, "get", nodes);
-            await CompareAsync(output, rounds, "set", nodes);
+            await CompareAsync(output, rounds, "get", Reads, nodes);
+            await CompareAsync(output, rounds, "set", Writes, nodes);
             return 0;
         }
         finally
@@ -38,7 +39,13 @@ internal static class RedisManyKeys
         }
     }
 
-    private static async Task CompareAsync(TextWriter output, int rounds, string verb, List<(int Keys, BenchCluster Cluster)> nodes)
+    private static async Task CompareAsync(
+        TextWriter output,
+        int rounds,
+        string verb,
+        int requests,
+        List<(int Keys, BenchCluster Cluster)> nodes
+    )
     {
         var found = nodes.ConvertAll(static _ => new List<double>());
         for (var round = 0; round < rounds; round++)
@@ -46,9 +53,9 @@ internal static class RedisManyKeys
             foreach (var ((keys, cluster), each) in nodes.Zip(found))
             {
                 var before = cluster.Processor;
-                _ = await RedisLoads.BenchmarkAsync(cluster.RedisPortOf(1), keys, verb, 16, Requests);
+                _ = await RedisLoads.BenchmarkAsync(cluster.RedisPortOf(1), keys, verb, 16, requests);
                 await cluster.RestAsync();
-                each.Add((cluster.Processor - before).TotalMicroseconds / Requests);
+                each.Add((cluster.Processor - before).TotalMicroseconds / requests);
             }
         }
 

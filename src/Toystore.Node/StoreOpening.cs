@@ -27,7 +27,7 @@ internal static class StoreOpening
             Directory = directory,
             BlockCacheBytes = options.BlockCacheBytes,
             RecordCacheBytes = options.RecordCacheBytes,
-            WriteBufferBytes = 64 << 20, // the fewer files, the less merging
+            WriteBufferBytes = 512 << 20, // one sorted file for each file of the log: the fewer files, the less merging
             FreeBytesReserve = options.FreeBytesReserve,
             QueueBytesMax = MemoryShares.OfProcess.DiskQueue,
         };

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Toystore.Storage.Rocks;
 
@@ -8,6 +9,8 @@ internal unsafe struct RecordEntry
 {
     private const int GrowthBytes = 8; // a record gets that much longer when its slot has a floor
     private const int OverheadBytes = 40; // in the allocator and the index
+    private const int LineBytes = 64;
+    private const int PrefetchedBytes = 4 * LineBytes;
 
     public RecordEntry* Newer;
     public RecordEntry* NextUnsaved;
@@ -36,6 +39,15 @@ internal unsafe struct RecordEntry
 
     /// <summary>Returns the memory that new entries take whose keys and records have so many bytes in all.</summary>
     public static long CostOf(int entries, long bytes) => ((long)entries * (sizeof(RecordEntry) + OverheadBytes + GrowthBytes)) + bytes;
+
+    /// <summary>Begins to fetch an entry, unless it is null, into the processor's cache, where .NET has an instruction for that.</summary>
+    public static void Prefetch(RecordEntry* entry)
+    {
+        for (var line = 0; Sse.IsSupported && entry is not null && line < PrefetchedBytes; line += LineBytes)
+        {
+            Sse.Prefetch0((byte*)entry + line);
+        }
+    }
 
     /// <summary>Allocates an entry with room for a record of this length. The caller frees it.</summary>
     public static RecordEntry* Allocate(RecordName name, int length)

@@ -16,8 +16,6 @@ internal sealed unsafe class RecordIndex
 {
     private const int PartBits = 8;
     private const int CellsMin = 8;
-    private const int LineBytes = 64;
-    private const int PrefetchedBytes = 4 * LineBytes;
 
     private readonly Part[] _parts = new Part[1 << PartBits];
 
@@ -63,11 +61,7 @@ internal sealed unsafe class RecordIndex
                 at++;
             }
 
-            var entry = (byte*)part[at].Entry;
-            for (var line = 0; entry is not null && line < PrefetchedBytes; line += LineBytes)
-            {
-                Sse.Prefetch0(entry + line);
-            }
+            RecordEntry.Prefetch(part[at].Entry);
         }
     }
 

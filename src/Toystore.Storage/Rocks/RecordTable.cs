@@ -249,6 +249,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
             {
                 for (var entry = _slots[slot].Unsaved; entry is not null; entry = entry->NextUnsaved)
                 {
+                    RecordEntry.Prefetch(entry->NextUnsaved);
                     entry->IsListed = false;
                     entry->IsBeingSaved = true;
                     _saving.Add((nint)entry);
