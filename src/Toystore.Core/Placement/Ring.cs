@@ -4,7 +4,7 @@ namespace Toystore.Core.Placement;
 
 /// <summary>
 /// The members that serve each slot, in order: an immutable snapshot of one <see cref="Topology"/>, laid out for look-ups that allocate
-/// nothing. About 0.7 MB for N = 3, and 2 KB a member; built in a millisecond or two.
+/// nothing. 0.7 to 1.1 MB for N = 3, and 2 KB a member; built in a millisecond or two.
 /// <para>
 /// A slot that moves has no single list of owners. <see cref="Placement"/> tells all of them apart; each of the simpler methods returns the
 /// owners for one purpose, and says for which.

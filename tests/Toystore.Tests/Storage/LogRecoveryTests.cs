@@ -65,6 +65,19 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_file_that_ends_in_zeros_is_followed_by_the_next_one()
+    {
+        var ends = await WriteAsync();
+        var copy = Copy("two files");
+        var (first, split) = (Log(copy), (int)ends[Writes / 2]);
+        var bytes = File.ReadAllBytes(first);
+        File.WriteAllBytes(Path.Combine(Path.GetDirectoryName(first)!, $"{LogFormat.NumberOf(first) + 1}.log"), bytes[split..]);
+        Overwrite(first, split, new byte[bytes.Length - split]);
+        await using var store = Open(copy);
+        Assert.Equal(Writes, await WholeBatches(store));
+    }
+
+    [Fact]
     public async Task Small_synced_writes_leave_the_length_of_the_file_as_it_is_and_a_closed_log_ends_with_its_records()
     {
         await WriteAsync();
