@@ -98,7 +98,7 @@ public sealed class StoreOpeningTests : IDisposable
         await WriteAsync();
         var log = StoreFiles.Log(_temporary["store"]);
         var bytes = File.ReadAllBytes(log);
-        bytes[bytes.Length / 2] ^= 0x10;
+        bytes[StoreFiles.EndOf(log) / 2] ^= 0x10;
         File.WriteAllBytes(log, bytes);
         Assert.Throws<StoreException>(() => Open(DamagedStoreKind.Refuse));
         var (store, loss) = Open(DamagedStoreKind.Cut);
