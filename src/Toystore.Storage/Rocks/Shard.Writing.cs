@@ -86,6 +86,7 @@ internal sealed unsafe partial class Shard
     private bool TryFillDeferred(List<WriteRequest> group, ShardShare share)
     {
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
+        Span<byte> name = stackalloc byte[StoreKeyBytes.LengthMax];
         foreach (var request in group)
         {
             foreach (ref readonly var change in request.Batch!.Changes)
@@ -100,7 +101,9 @@ internal sealed unsafe partial class Shard
                 var isKnown = Records.TryRead(change.Key, [], out var length, out _);
                 if (length == 0)
                 {
-                    _deferred.Put([StoreKeyBytes.Names, .. change.Key.Key.Span], []);
+                    name[0] = StoreKeyBytes.Names;
+                    change.Key.Key.Span.CopyTo(name[1..]);
+                    _deferred.Put(name[..(1 + change.Key.Key.Length)], []);
                     PutName(_newNames, key, delete: false);
                 }
 
