@@ -15,7 +15,7 @@ namespace Toystore.Storage.Rocks;
 /// <para>
 /// Records lie in native memory, and the index has no references, so the garbage collector has nothing to follow. The oldest record is
 /// evicted first; one that was used since its last turn gets another, and so does any while removed entries take up much room. Each new
-/// key leaves one: the entry that said that it has no record.
+/// key of a slot that is not whole leaves one: the entry that said that it has no record.
 /// </para>
 /// <para>
 /// A slot is <em>whole</em> from the moment at which the database has none of its records until one of them is evicted or does not fit.
