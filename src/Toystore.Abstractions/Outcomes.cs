@@ -31,7 +31,11 @@ public abstract record ReadOutcome
     public sealed record Overloaded(TimeSpan RetryAfter) : ReadOutcome;
 
     /// <summary>The request is invalid; <paramref name="Problem"/> says why, and what would be valid.</summary>
-    public sealed record Invalid(string Problem) : ReadOutcome;
+    public sealed record Invalid(string Problem) : ReadOutcome
+    {
+        /// <summary>True if the key holds a collection, which has no single value.</summary>
+        public bool IsCollection => Problem == Presentation.HoldsCollection;
+    }
 }
 
 /// <summary>
@@ -82,6 +86,9 @@ public abstract record WriteOutcome
     {
         /// <summary>True if the cluster can store this once its upgrade is finished (<c>toystore cluster upgrade</c>).</summary>
         public bool NeedsUpgrade { get; init; }
+
+        /// <summary>True if the key holds a collection, which has no single value to update.</summary>
+        public bool IsCollection => Problem == Presentation.HoldsCollection;
     }
 }
 

@@ -7,14 +7,23 @@ namespace Toystore;
 /// <summary>Derives from a container what clients see of it, by one reading of one clock.</summary>
 internal static class Presentation
 {
+    /// <summary>The problem of a request for the value of a key that holds a collection. Nodes recognize it by this text.</summary>
+    public const string HoldsCollection =
+        "The key holds a collection (a hash, a set, a sorted set, a list or a stream), which has no single value: ask for its elements.";
+
     /// <summary>
     /// Returns the visible values: all live ones, or the last write alone. A write that was sent twice with one request id appears once.
     /// </summary>
     public static Value[] Values(Container container, ConflictPolicy policy, UnixTime now)
     {
+        if (HeadOf(container, now) is { } head)
+        {
+            return [new Value(default, null, head.ExpiresAt?.ToDateTimeOffset())];
+        }
+
         if (policy == ConflictPolicy.LastWriteWins)
         {
-            return container.LastWrite is { } last && last.IsVisible(now) ? [ValueOf(last)] : [];
+            return container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? [ValueOf(last)] : [];
         }
 
         var siblings = container.Siblings;
@@ -34,6 +43,24 @@ internal static class Presentation
         }
 
         return values;
+    }
+
+    /// <summary>
+    /// Returns the head by which a key shows a collection, which counts as one value without bytes; null if it shows none. A string that
+    /// was written later hides it, a concurrent delete does not.
+    /// </summary>
+    public static Sibling? HeadOf(Container container, UnixTime now)
+    {
+        var siblings = container.Siblings;
+        for (var index = siblings.Length - 1; index >= 0 && siblings[index].Kind != ValueKind.Bytes; index--)
+        {
+            if (siblings[index].Kind == ValueKind.Collection && siblings[index].IsVisible(now))
+            {
+                return siblings[index];
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Returns the version, value or tombstone, that was written with this request id; null if there is none.</summary>
@@ -64,7 +91,7 @@ internal static class Presentation
         }
 
         // With last-write-wins, readers see the last write alone: a value beside a later delete does not exist for them.
-        visible = isLastWrite ? container.LastWrite?.IsVisible(now) == true : visible;
+        visible = isLastWrite ? container.LastWrite?.IsVisible(now) == true || HeadOf(container, now) is not null : visible;
 
         return precondition switch
         {
@@ -110,7 +137,7 @@ internal static class Presentation
 
     private static bool Shows(ReadOnlySpan<Sibling> siblings, int index, UnixTime now)
     {
-        if (!siblings[index].IsVisible(now))
+        if (siblings[index].Kind != ValueKind.Bytes || !siblings[index].IsVisible(now))
         {
             return false;
         }

@@ -24,8 +24,11 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// </summary>
     public const int OfReplacing = 3;
 
+    /// <summary>The level from which on keys may hold collections (<see cref="Versions.ValueKind.Collection"/>).</summary>
+    public const int OfCollections = 4;
+
     /// <summary>The newest level that this release knows.</summary>
-    public const int Newest = 3;
+    public const int Newest = 4;
 
     /// <summary>The level of a cluster that was never raised, as all clusters of older releases.</summary>
     public static readonly ClusterLevel Unraised = new(First, 0);
@@ -44,6 +47,7 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfContentEncodings =>
                 "Values keep their Content-Encoding and give it back. Listings do not read large values that are written from now on.",
             OfReplacing => "Keys can have the policy `replace`: writing twice leaves the later value.",
+            OfCollections => "Redis clients get hashes, sets, sorted sets, lists, streams, transactions and scripts.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }

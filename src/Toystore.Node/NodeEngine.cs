@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Membership;
@@ -27,6 +28,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly NodeSeams _seams;
     private readonly CopyParts _copies;
     private readonly RequestParts _requests;
+    private readonly CollectionParts _collections;
     private readonly HealingParts _healing;
     private readonly ChangeParts _changes;
     private readonly OperatorParts _operators;
@@ -48,11 +50,15 @@ internal sealed class NodeEngine : IAsyncDisposable
         _changes = new ChangeParts(_basis, _copies, _healing, Membership, Peers);
         _operators = new OperatorParts(_basis, _copies, _healing, Membership, Peers);
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
-        _service = new PeerService(_basis, _copies, _requests, _healing, _operators, Publisher, Membership);
+        _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
+        _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, Membership);
     }
 
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store => _requests.Store;
+
+    /// <summary>Runs Redis commands on collections, transactions and scripts.</summary>
+    public CommandRouter Commands => _collections.Commands;
 
     /// <summary>The store of this node's records.</summary>
     public IStore Records => _requests.Coordination.Store;
@@ -120,6 +126,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         {
             _copies.Trees,
             _healing.Sweeper,
+            _collections.Tidier,
             _healing.Mender,
             _healing.Scrubber,
             _healing.Exchanges,

@@ -64,6 +64,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// </summary>
     public RecentEvents? Events { get; init; }
 
+    /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
+    public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
+
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
 

@@ -28,6 +28,7 @@ internal sealed partial class PeerService(
     NodeBasis basis,
     CopyParts copies,
     RequestParts requests,
+    CollectionParts collections,
     HealingParts healing,
     OperatorParts operators,
     Publisher publisher,
@@ -111,6 +112,7 @@ internal sealed partial class PeerService(
                 or PeerRequest.ReadLast
                 or PeerRequest.Store
                 or PeerRequest.StorePlain
+                or PeerRequest.StoreTogether
                 or PeerRequest.ReadContainer
                 or PeerRequest.Many
         )
@@ -147,6 +149,11 @@ internal sealed partial class PeerService(
                 write.Key,
                 owns: write.Options.DependsOnValue || write.Options.Sloppy == false
             ) ?? CoordinateAsync(snapshot, write, call.Deadline),
+            PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
+            PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? collections.Local.AnswerAsync(scan),
+            PeerRequest.RunJobs jobs => Refusal(snapshot, call, jobs.Slot, owns: false) is { } refusal
+                ? new ValueTask<PeerReply>(refusal)
+                : collections.Runner.AnswerAsync(jobs, snapshot.Topology.SinceOf(jobs.Slot), call.Deadline),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerRoundsAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
@@ -251,6 +258,23 @@ internal sealed partial class PeerService(
             write,
             copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since))
         );
+
+    private async ValueTask<PeerReply> StoreAsync(ClusterSnapshot snapshot, PeerRequest.StoreTogether together)
+    {
+        var (first, keys) = (together.Each[0], Array.ConvertAll(together.Each, static store => store.Key));
+        var slot = Slot.Of(first.Key);
+        if (keys.Where(key => Slot.Of(key) == slot).Distinct().Count() < keys.Length)
+        {
+            return new PeerReply.Failed("writes that are stored together are of different keys in one slot");
+        }
+
+        var arrived = Array.ConvertAll(together.Each, store => new Arrived(
+            store.Container,
+            ArrivalOf(store, snapshot.Topology.SinceOf(slot))
+        ));
+        var local = (await copies.Replica.MergeTogetherAsync(keys, arrived, first.Durability))[0];
+        return ReplyTo(first, local, await local.Stored);
+    }
 
     // An owner keeps no hint for another owner: the write would be on fewer machines than it counts for.
     private ValueTask<PeerReply> KeepAsync(ClusterSnapshot snapshot, PeerRequest.Store write)

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
+using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
@@ -45,6 +46,9 @@ public sealed class ToystoreNode
     /// the source with OpenTelemetry's <c>AddSource</c>; no spans are made while nobody listens.
     /// </summary>
     public const string ActivitySourceName = Spans.SourceName;
+
+    private const string StoodStill =
+        "This node has stood still for longer than a request waits, and what it is sent in this moment may be outdated; nothing was written. Try again.";
 
     private static readonly TimeSpan FoundingTimeout = TimeSpan.FromSeconds(1);
 
@@ -149,6 +153,21 @@ public sealed class ToystoreNode
             ? engine.BatchAfter(last)
             : null;
 
+    /// <summary>
+    /// Returns what runs commands on collections, transactions and scripts; null, with the reason, while the node takes none. After it has
+    /// stood still, it takes none that write.
+    /// </summary>
+    internal CommandRouter? CommandsFor(bool writes, out string problem)
+    {
+        var isOutdated = writes && _standstill?.IsJustOver(_time.GetTimestamp()) == true;
+        var commands = !isOutdated && _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Commands : null;
+        problem =
+            commands is not null ? ""
+            : isOutdated ? StoodStill
+            : Problem ?? "The node is starting.";
+        return commands;
+    }
+
     /// <summary>The store of this node's records; null unless the node runs.</summary>
     internal IStore? Records => _node?.Engine?.Records;
 
@@ -162,12 +181,7 @@ public sealed class ToystoreNode
             : new WaitingStore(Problem ?? "The node is starting.");
 
     // Writes that clients had sent before the process stood still may have been made anew elsewhere.
-    private IToystore Writes =>
-        _standstill?.IsJustOver(_time.GetTimestamp()) != true
-            ? Store
-            : new WaitingStore(
-                "This node has stood still for longer than a request waits, and what it is sent in this moment may be outdated; nothing was written. Try again."
-            );
+    private IToystore Writes => _standstill?.IsJustOver(_time.GetTimestamp()) != true ? Store : new WaitingStore(StoodStill);
 
     /// <summary>
     /// Opens the store, and starts to take requests of other nodes. A new cluster has to be founded first, by a majority of its members.

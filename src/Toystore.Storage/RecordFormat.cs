@@ -117,7 +117,7 @@ public static class RecordFormat
 
     /// <summary>
     /// Finds the value that a reader sees where the last write wins, in the bytes of a record; null if it sees none. Returns false for a
-    /// record that <see cref="TryDecode"/> would not read, and for a large one. Allocates nothing. <paramref name="digest"/>: see
+    /// record that <see cref="TryDecode"/> would not read, a large one, and one of a collection. Allocates nothing. <paramref name="digest"/>: see
     /// <see cref="Container.Digest"/>.
     /// </summary>
     public static bool TryReadLastValue(
@@ -134,6 +134,7 @@ public static class RecordFormat
             !TryOpen(key.Place, key.Key.Span, record, out var payload, out flags)
             || record[0] != Kind
             || !LastWriteOfBytes.TryRead(record[payload], out var last, out digest)
+            || last.MeetsCollection
         )
         {
             return false;

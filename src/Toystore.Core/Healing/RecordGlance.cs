@@ -69,7 +69,7 @@ public ref struct RecordGlance : IContainerVisitor
         _unnamed &= version.Entry < _entries ? ~(1UL << version.Entry) : ulong.MaxValue;
         _endsOrLost |= version.Kind == ValueKind.Tombstone || version.ExpiresAt is not null;
         Shows = TreeChange.UntilOf(version.Kind, version.ExpiresAt); // the last version is the last write
-        if (version.Kind != ValueKind.Tombstone)
+        if (version.Kind is not (ValueKind.Tombstone or ValueKind.Element))
         {
             _showsForEver |= version.ExpiresAt is null;
             _shownUntil = version.ExpiresAt > _shownUntil || _shownUntil is null ? version.ExpiresAt : _shownUntil;

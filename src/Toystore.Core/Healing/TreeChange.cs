@@ -44,5 +44,6 @@ public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Be
     internal static UnixTime UntilOf(in PlainContainer container) =>
         container.HasVersion ? UntilOf(container.Kind, container.ExpiresAt) : default;
 
-    internal static UnixTime UntilOf(ValueKind kind, UnixTime? expiry) => kind == ValueKind.Tombstone ? default : expiry ?? ShownKeys.Never;
+    internal static UnixTime UntilOf(ValueKind kind, UnixTime? expiry) =>
+        kind is ValueKind.Tombstone or ValueKind.Element ? default : expiry ?? ShownKeys.Never;
 }

@@ -47,15 +47,18 @@ public sealed class Container
     {
         get
         {
+            var level = ClusterLevel.First;
             foreach (var sibling in _siblings)
             {
-                if (sibling.ContentEncoding is not null)
+                if (sibling.Kind > ValueKind.Tombstone)
                 {
-                    return ClusterLevel.OfContentEncodings;
+                    return ClusterLevel.OfCollections;
                 }
+
+                level = sibling.ContentEncoding is null ? level : ClusterLevel.OfContentEncodings;
             }
 
-            return ClusterLevel.First;
+            return level;
         }
     }
 
@@ -207,6 +210,8 @@ public sealed class Container
             return this;
         }
 
+        // Heads and elements of collections merge by rules of their own, whatever the policy of their prefix.
+        lastWriteWins &= Level < ClusterLevel.OfCollections;
         var kept = new List<Sibling>(_siblings.Length);
         foreach (var sibling in _siblings)
         {
@@ -222,6 +227,24 @@ public sealed class Container
         }
 
         return kept.Count == _siblings.Length ? this : new Container([.. kept], Context);
+    }
+
+    /// <summary>Returns this container without some versions, which the floor has passed and which no owner will show again.</summary>
+    internal Container Without(Predicate<Sibling> isGone) =>
+        new(Array.FindAll(_siblings, sibling => sibling.Dot.Time > Context.Floor || !isGone(sibling)), Context);
+
+    /// <summary>True if a live version is of this kind.</summary>
+    internal bool Has(ValueKind kind)
+    {
+        foreach (var sibling in _siblings)
+        {
+            if (sibling.Kind == kind)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>

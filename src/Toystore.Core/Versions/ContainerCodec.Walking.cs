@@ -75,7 +75,7 @@ public static partial class ContainerCodec
         if (
             time.Value == 0
             || time > seen.Time
-            || kind > ValueKind.Tombstone
+            || kind > ValueKind.Element
             || has > HasAll
             || (index == actors && IsListed(table, seen.Actor))
         )
@@ -207,6 +207,9 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
     /// <summary>The length of the value, whose bytes come last of the version's.</summary>
     public int ValueLength { get; init; }
 
+    /// <summary>True for a last write if it, or a version before it, belongs to a collection.</summary>
+    internal bool MeetsCollection { get; init; }
+
     /// <summary>True if readers see the version at this time: it is no tombstone, and has not expired.</summary>
     public bool IsVisible(UnixTime now) => Kind != ValueKind.Tombstone && !(ExpiresAt is { } at && at <= now);
 }
@@ -236,7 +239,7 @@ public struct LastWriteOfBytes : IContainerVisitor
 
     void IContainerVisitor.Live(in WalkedVersion version)
     {
-        _last = version; // versions come in ascending order
+        _last = version with { MeetsCollection = _last.MeetsCollection || version.Kind > ValueKind.Tombstone }; // versions come in ascending order
         _digest ^= DotHash.Of(version.Dot);
     }
 }

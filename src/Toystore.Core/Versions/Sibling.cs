@@ -3,7 +3,7 @@ using System.Text;
 namespace Toystore.Core.Versions;
 
 /// <summary>
-/// The kind of value that a sibling holds: a byte in every record, so that later kinds (hashes, sets, counters) need no new format.
+/// The kind of value that a sibling holds: a byte in every record.
 /// </summary>
 public enum ValueKind : byte
 {
@@ -12,6 +12,12 @@ public enum ValueKind : byte
 
     /// <summary>A delete: a write like any other, with a dot and no bytes, that reads as absence.</summary>
     Tombstone = 1,
+
+    /// <summary>The head of a collection, under the collection's key. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    Collection = 2,
+
+    /// <summary>An element of a collection, under a key that no client sees. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    Element = 3,
 }
 
 /// <summary>One live value of a key, with the dot of its write. Immutable: a dot names the same content everywhere and forever.</summary>

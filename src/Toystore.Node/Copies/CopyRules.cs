@@ -181,7 +181,14 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         mint.Observe(write.Above);
         var dot = mint.MintAbove(seen, mint.Now);
         var sibling = write.Value is { } value
-            ? new Sibling(dot, value.Bytes, value.ContentType, value.ExpiresAt is { } at ? UnixTime.From(at) : null, write.RequestId)
+            ? new Sibling(
+                dot,
+                value.Bytes,
+                value.ContentType,
+                value.ExpiresAt is { } at ? UnixTime.From(at) : null,
+                write.RequestId,
+                write.Kind
+            )
             {
                 ContentEncoding = value.ContentEncoding,
             }

@@ -13,7 +13,7 @@ namespace Toystore.Node.Copies;
 /// </summary>
 /// <typeparam name="THeld">The content of a copy.</typeparam>
 /// <typeparam name="TTrace">The follow-up work of a write, to be done once the write has ended.</typeparam>
-internal abstract class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, CopyRules rules)
+internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, CopyRules rules)
     where THeld : struct, IHeldCopy
     where TTrace : struct
 {
@@ -56,10 +56,7 @@ internal abstract class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, Co
         try
         {
             var underway = Turns.Latest(turn);
-            if (
-                underway is not { } held
-                && !(change.BytesOfOnlyValue is { } bytes && TryReadToReplace(place, bytes, out held) && change.Replaces(held.Container))
-            )
+            if (underway is not { } held && !TryReadToReplace(place, change, out held))
             {
                 held = await ReadToChangeAsync(place);
             }
@@ -210,6 +207,13 @@ internal abstract class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, Co
     /// <param name="written">The outcome of the write.</param>
     /// <param name="followsFailure">True if the write, or an earlier one, was built on one that failed.</param>
     protected abstract void Ended(in TTrace trace, StoreWrite written, bool followsFailure);
+
+    private bool TryReadToReplace<TChange>(StoreKey place, in TChange change, out THeld held)
+        where TChange : struct, ICopyChange
+    {
+        held = default;
+        return change.BytesOfOnlyValue is { } bytes && TryReadToReplace(place, bytes, out held) && change.Replaces(held.Container);
+    }
 
     // From the record that is known to the store that has the new one. Nothing is awaited: a mark rises only when nobody is in here.
     private LocalWrite Take<TChange>(

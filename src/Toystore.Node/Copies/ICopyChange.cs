@@ -66,6 +66,9 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, bo
     /// <summary>The permit that the client's wait may withdraw; null if the write happens in any case.</summary>
     public WritePermit? Permit { get; init; }
 
+    /// <summary>The kind of the value, if there is one.</summary>
+    public ValueKind Kind { get; init; }
+
     bool ICopyChange.IsNew => true;
 
     bool ICopyChange.Completes => false;

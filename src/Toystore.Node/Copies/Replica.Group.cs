@@ -253,6 +253,7 @@ internal sealed partial class Replica
                 _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
                 : _latest is not { } underway ? replica.TryReadPlain(place, valueBytes, _peeked, out _copy)
                 : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
+            isPlain = isPlain && _copy.Kind <= ValueKind.Tombstone; // somebody has to be told when a collection ends
             if (isPlain)
             {
                 var hash = StoreOrder.HashOf(place.Key);

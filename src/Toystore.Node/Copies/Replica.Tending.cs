@@ -75,7 +75,12 @@ internal sealed partial class Replica
     /// <param name="key">The key.</param>
     /// <param name="lastWriteWins">True if the last write wins under the key.</param>
     /// <returns>The outcome of the write; null if there was nothing to do, or if the record cannot be judged now.</returns>
-    public async ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins)
+    public ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins) => SweepAsync(key, lastWriteWins, null);
+
+    /// <summary>Sweeps the record of an element, and removes the versions below the floor that belong to a collection which has ended.</summary>
+    public ValueTask<StoreWrite?> PurgeAsync(Key key, Predicate<Sibling> isOrphan) => SweepAsync(key, lastWriteWins: false, isOrphan);
+
+    private async ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins, Predicate<Sibling>? isOrphan)
     {
         await floors.Loaded;
         var place = StoreKey.Data(key);
@@ -93,7 +98,8 @@ internal sealed partial class Replica
             }
 
             var current = await FinishReadAsync(place, default, Get(place, CancellationToken.None));
-            var swept = current.Container.Under(floor.Time).Swept(floor.Time.Physical, lastWriteWins);
+            var known = current.Container.Under(floor.Time);
+            var swept = (isOrphan is null ? known : known.Without(isOrphan)).Swept(floor.Time.Physical, lastWriteWins);
             if (current.Unknowing || current.Trouble != RecordTrouble.None || !IsSmaller(swept, current.Container, floor.Time))
             {
                 return null;

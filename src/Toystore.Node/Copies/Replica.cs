@@ -36,6 +36,12 @@ internal sealed partial class Replica(
     /// </summary>
     public event Action<Key>? FoundGarbled;
 
+    /// <summary>
+    /// The action that is told of a record of a collection once its change can be read: an element that no command of this node has
+    /// written, or a key whose head has gone or stands beside other versions. The bytes of the key are valid only during the call.
+    /// </summary>
+    public Action<Key>? CollectionChanged { get; set; }
+
     /// <summary>The slots that this node knows; null if it knows all.</summary>
     public KnownSlots? Known { get; init; }
 
@@ -78,6 +84,24 @@ internal sealed partial class Replica(
     /// <summary>Applies a client's write to this copy, with a dot of this node. See <see cref="CopyRules.Apply"/>.</summary>
     public ValueTask<LocalWrite> ApplyWriteAsync(Key key, ClientWrite write, Durability durability, WritePermit permit) =>
         ChangeAsync(StoreKey.Data(key), write with { Permit = permit }, durability);
+
+    /// <summary>
+    /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal. <paramref name="isKnown"/>:
+    /// true if nobody has to be told (<see cref="CollectionChanged"/>) of the elements.
+    /// </summary>
+    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, bool isKnown) =>
+        ChangeTogetherAsync(
+            Array.ConvertAll(keys, StoreKey.Data),
+            writes,
+            durability,
+            isKnown
+                ? static trace => ElementKeys.Has(trace.OfCollection.Span) ? trace with { OfCollection = default } : trace
+                : static trace => trace
+        );
+
+    /// <summary>Merges containers of different keys in one slot, all or none. Returns the result of each, or only a refusal.</summary>
+    public ValueTask<LocalWrite[]> MergeTogetherAsync(Key[] keys, Arrived[] arrived, Durability durability) =>
+        ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), arrived, durability, static trace => trace);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -129,7 +153,10 @@ internal sealed partial class Replica(
             held.Trouble == RecordTrouble.Garbled,
             next.Unknowing ? null : untidy.SweepableAt(place.Key, next.Container),
             held.Unknowing && !next.Unknowing
-        );
+        )
+        {
+            OfCollection = ConcernsCollection(held.Container, next.Container) ? place.Key : default,
+        };
 
         // An absent key is known as far as the slot's floor. A record that knows no more than that can be removed.
         var isNothing = next.Container.IsEmpty && !next.Unknowing && next.Container.Context.Floor <= floors[place.Slot];
@@ -163,7 +190,17 @@ internal sealed partial class Replica(
         {
             untidy.Note(trace.Slot, trace.Hash, at);
         }
+
+        if (trace.OfCollection.Length > 0)
+        {
+            CollectionChanged?.Invoke(trace.OfCollection);
+        }
     }
+
+    private static bool ConcernsCollection(Container before, Container after) =>
+        before.Has(ValueKind.Element)
+        || after.Has(ValueKind.Element)
+        || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
 
     private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
 
@@ -175,5 +212,9 @@ internal sealed partial class Replica(
     /// <param name="ReplacesUnknown">True if nobody knows what the tree contains of the replaced record.</param>
     /// <param name="SweepableAt">The floor that makes a part of the record superfluous; null if none does.</param>
     /// <param name="Restores">True if the key was unknown here, and is known once the write has succeeded.</param>
-    internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores);
+    internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores)
+    {
+        /// <summary>The key, if <see cref="CollectionChanged"/> has to be told of it; <c>default</c> otherwise.</summary>
+        public Key OfCollection { get; init; }
+    }
 }

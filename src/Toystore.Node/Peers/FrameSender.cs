@@ -90,7 +90,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
                 return refusal;
             }
 
-            if (Version < FrameFormat.VersionOfContentEncodings && request.HasContentEncoding)
+            if (Version < FrameFormat.VersionMax && Version < FrameFormat.VersionMinOf(request.Level))
             {
                 return Queued.TooNew;
             }
@@ -141,7 +141,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
                 _filling.Reply(
                     requestId,
                     epoch,
-                    Version < FrameFormat.VersionOfContentEncodings && reply.HasContentEncoding ? TooNew : reply
+                    Version < FrameFormat.VersionMax && Version < FrameFormat.VersionMinOf(reply.Level) ? TooNew : reply
                 );
             }
             catch

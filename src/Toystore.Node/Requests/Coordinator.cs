@@ -28,6 +28,16 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     private readonly KeyLocks _locks = new(parts.Wheel);
 
+    /// <summary>The reader of keys by quorums.</summary>
+    public QuorumReader Reader => _reader;
+
+    /// <summary>The locks of the keys from whose values this node is making new ones.</summary>
+    public KeyLocks Locks => _locks;
+
+    /// <summary>True if enough owners of a slot for a strict read can be reached, as far as is known.</summary>
+    public bool CanReadStrictly(ClusterSnapshot cluster, Slot slot) =>
+        (Reachable(cluster, slot) & OwnerSet.First(cluster.Ring.Owners(slot).Length)).Count >= cluster.Ring.QuorumsOf(slot).Strict.Reads;
+
     /// <summary>Reads a key. If its slot changes meanwhile, the read starts again under the newer topology.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> ReadAsync(
@@ -96,13 +106,9 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         var needed = OwnersNeeded.Of(cluster, slot, options.W);
         var sloppy = (options.Sloppy ?? true) && !options.DependsOnValue;
-        var missing = needed.Missing(Reachable(cluster, slot));
-        if (missing > 0 && (sloppy ? CountStandIns(cluster, slot, missing) : 0) is var found && found < missing)
+        if (TooFew(cluster, slot, needed, sloppy) is { } refused)
         {
-            return new WriteOutcome.NotDone(
-                NotDoneReason.Unavailable,
-                $"W = {needed.Most} {(sloppy ? "members" : "owners")} have to store it, and {needed.Most - missing + found} can be reached. Try again when more nodes are up, or write with a smaller W."
-            );
+            return refused;
         }
 
         var policy = cluster.Topology.PolicyFor(key);
@@ -337,6 +343,11 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         DateTimeOffset now
     )
     {
+        if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
+        {
+            return new WriteOutcome.Invalid(Presentation.HoldsCollection);
+        }
+
         var values = Presentation.Values(
             current,
             request.IsLastWrite ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings,
@@ -401,7 +412,13 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     private ReadOutcome Shown(ClusterSnapshot cluster, Key key, Container container, ReadOptions options, int standIns)
     {
         var policy = options.Policy ?? cluster.Topology.PolicyFor(key);
-        var values = Presentation.Values(container, policy, UnixTime.From(parts.Time.GetUtcNow()));
+        var now = UnixTime.From(parts.Time.GetUtcNow());
+        if (Presentation.HeadOf(container, now) is not null)
+        {
+            return new ReadOutcome.Invalid(Presentation.HoldsCollection) { StandIns = standIns };
+        }
+
+        var values = Presentation.Values(container, policy, now);
         if (values.Length > 0)
         {
             return new ReadOutcome.Found(values, options.OmitsContext ? default : Token(cluster, Slot.Of(key), container.Context))
@@ -415,6 +432,17 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             StandIns = standIns,
         };
     }
+
+    // Returns the outcome of a write for which too few members can be reached; null if there are enough.
+    private WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy) =>
+        needed.Missing(Reachable(cluster, slot)) is > 0 and var missing
+        && (sloppy ? CountStandIns(cluster, slot, missing) : 0) is var found
+        && found < missing
+            ? new WriteOutcome.NotDone(
+                NotDoneReason.Unavailable,
+                $"W = {needed.Most} {(sloppy ? "members" : "owners")} have to store it, and {needed.Most - missing + found} can be reached. Try again when more nodes are up, or write with a smaller W."
+            )
+            : null;
 
     private OwnerSet Reachable(ClusterSnapshot cluster, Slot slot)
     {

@@ -367,7 +367,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
     private static bool? IsFound(ReadOutcome outcome) =>
         outcome switch
         {
-            ReadOutcome.Found => true,
+            ReadOutcome.Found or ReadOutcome.Invalid { IsCollection: true } => true,
             ReadOutcome.NotFound => false,
             _ => null,
         };

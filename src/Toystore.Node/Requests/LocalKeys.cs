@@ -200,7 +200,10 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
                 return PeerReply.Keys.UpTo(page.Found, names[^1]);
             }
 
-            from = IsShown(names[^1]) ? KeyGroups.Beyond(groups.Of(names[^1]).Span) : KeyGroups.After(names[^1]);
+            from =
+                ElementKeys.Has(names[^1].Span) ? KeyGroups.Beyond(ElementKeys.Mark)
+                : IsShown(names[^1]) ? KeyGroups.Beyond(groups.Of(names[^1]).Span)
+                : KeyGroups.After(names[^1]);
         }
 
         return new PeerReply.Keys(page.Found, null);
@@ -249,7 +252,7 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
 
         public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
-            if (!IsFull && name.StartsWith(Prefix.Span) && !(OnlyVisible && ShowsNothing(place, name, bytes)))
+            if (!IsFull && name.StartsWith(Prefix.Span) && !ElementKeys.Has(name) && !(OnlyVisible && ShowsNothing(place, name, bytes)))
             {
                 Found.Add(Read(new StoreKey(place.Area, place.Slot, Key.From(name.ToArray())), bytes));
             }

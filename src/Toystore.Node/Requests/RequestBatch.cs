@@ -423,6 +423,11 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private bool Takes(Key key, out Slot slot)
     {
         slot = Slot.Of(key);
+        if (ElementKeys.Has(key.Span))
+        {
+            return false;
+        }
+
         if (_cluster is null)
         {
             if (parts.IsInDoubt() || Spans.AreWanted)

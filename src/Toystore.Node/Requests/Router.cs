@@ -17,7 +17,9 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
-    private const string InDoubt =
+
+    /// <summary>The reason why a node that may know less than it once did answers no request.</summary>
+    public const string InDoubt =
         "The disk of this node is an older copy of itself. It serves nothing before it has read the newest topology, and for that a majority of those who decide on it must be there. Ask another node.";
     private static readonly ReadOptions DefaultRead = new();
     private static readonly WriteOptions DefaultWrite = new();
@@ -217,7 +219,10 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
     private bool IsInDoubt => parts.IsInDoubt();
 
-    private static string? Problem(Key key) => key.Length > 0 ? null : $"A key has 1 to {Key.BytesMax} bytes; this one is empty.";
+    private static string? Problem(Key key) =>
+        key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
+        : ElementKeys.Has(key.Span) ? ElementKeys.Reserved
+        : null;
 
     private static string? Problem(TimeSpan? timeout) =>
         timeout is not { } span || (span >= TimeSpan.FromMilliseconds(1) && span <= TimeoutMax)
@@ -265,7 +270,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
             : null;
 
-    private bool TryEnter()
+    /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
+    public bool TryEnter()
     {
         if (Interlocked.Increment(ref _underway) <= parts.Limits.RequestsMax)
         {
@@ -276,5 +282,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         return false;
     }
 
-    private void Leave() => Interlocked.Decrement(ref _underway);
+    /// <summary>Ends a request that <see cref="TryEnter"/> has counted.</summary>
+    public void Leave() => Interlocked.Decrement(ref _underway);
 }

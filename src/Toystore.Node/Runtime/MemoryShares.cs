@@ -10,6 +10,7 @@ namespace Toystore.Node.Runtime;
 /// frames that wait to be sent, of one connection            1/16    64 MiB     38 MiB
 /// requests of a peer that are worked on, of one connection   1/8   128 MiB     77 MiB
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
+/// collections in use                                         1/4              154 MiB
 /// </code>
 /// The store's <see cref="Blocks"/> and <see cref="Records"/> are outside .NET's memory, in the rest. A single value may always be
 /// larger than its share: it is let in alone.
@@ -47,6 +48,9 @@ internal readonly record struct MemoryShares(long Available)
 
     /// <summary>The memory for the store's blocks and unwritten records, in whole MiB. It is beside what .NET may use.</summary>
     public long Blocks => Math.Max(BlocksBytesLeast, Share(10, 4L << 30)) >> 20 << 20;
+
+    /// <summary>The memory for the collections whose commands this node runs, and the most that one of them may take.</summary>
+    public long Collections => Available / 4;
 
     private long Share(int part, long most) => Math.Min(Available / part, most);
 }

@@ -1,34 +1,47 @@
 using System.Runtime.InteropServices;
+using Toystore.Core.Placement;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The keys that requests in progress read and write. The set is approximate: two keys may count as the same, but no key as two.
+/// The keys that requests in progress read and write. The set is approximate: two keys may count as the same, but no key as two. Requests
+/// in the queue of their slot keep their order anyway, and need not wait for each other.
 /// </summary>
 internal sealed class Claims
 {
     private const int KeysMax = 2048; // from here on all keys count as claimed
 
-    private readonly Dictionary<int, bool> _isWritten = []; // by the hashes of the keys
+    private readonly Dictionary<int, Use> _uses = []; // by the hashes of the keys
     private bool _hasWrites;
+
+    [Flags]
+    private enum Use : byte
+    {
+        Read = 1,
+        Written = 2,
+        ReadInQueue = 4,
+        WrittenInQueue = 8,
+    }
 
     /// <summary>True if a request has to wait until earlier ones have ended.</summary>
     public bool Clashes(Command command, RespRequest request)
     {
-        if (!_hasWrites && (!command.Writes || _isWritten.Count == 0))
+        if (!_hasWrites && (!command.Writes || _uses.Count == 0))
         {
             return false;
         }
 
-        if ((command.FollowsWrites && _hasWrites) || _isWritten.Count >= KeysMax)
+        if ((command.FollowsWrites && _hasWrites) || _uses.Count >= KeysMax)
         {
             return true;
         }
 
-        foreach (var key in command.KeysOf(request.Count))
+        var clashing = command.Writes ? ~default(Use) : Use.Written | Use.WrittenInQueue;
+        clashing &= IsInQueue(command, request) ? Use.Read | Use.Written : clashing;
+        foreach (var key in command.KeysOf(request))
         {
-            if (_isWritten.TryGetValue(SecretHash.Of(request.Word(key)), out var isWritten) && (isWritten || command.Writes))
+            if ((_uses.GetValueOrDefault(SecretHash.Of(request.Word(key))) & clashing) != 0)
             {
                 return true;
             }
@@ -37,15 +50,23 @@ internal sealed class Claims
         return false;
     }
 
-    /// <summary>Adds the keys of a request. One that clashes with earlier ones waits until they have ended.</summary>
-    public void Add(Command command, RespRequest request)
+    /// <summary>Returns the form of a command that spares a request the wait, as for <c>EXPIRE</c> after <c>HSET</c>; otherwise the command.</summary>
+    public Command FormOf(Command command, RespRequest request) =>
+        command.Queued is { } queued && Clashes(command, request) && !Clashes(queued, request) ? queued : command;
+
+    /// <summary>Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.</summary>
+    public void Add(Command command, RespRequest request, bool isPostponed = false)
     {
         _hasWrites |= command.Writes;
-        foreach (var key in command.KeysOf(request.Count))
+        var use =
+            !isPostponed && IsInQueue(command, request) ? (command.Writes ? Use.WrittenInQueue : Use.ReadInQueue)
+            : command.Writes ? Use.Written
+            : Use.Read;
+        foreach (var key in command.KeysOf(request))
         {
-            if (_isWritten.Count < KeysMax)
+            if (_uses.Count < KeysMax)
             {
-                CollectionsMarshal.GetValueRefOrAddDefault(_isWritten, SecretHash.Of(request.Word(key)), out _) |= command.Writes;
+                CollectionsMarshal.GetValueRefOrAddDefault(_uses, SecretHash.Of(request.Word(key)), out _) |= use;
             }
         }
     }
@@ -53,7 +74,27 @@ internal sealed class Claims
     /// <summary>Removes all keys, when no request is in progress any more.</summary>
     public void Clear()
     {
-        _isWritten.Clear();
+        _uses.Clear();
         _hasWrites = false;
+    }
+
+    // A request with keys in several slots takes several steps, between which others could pass it.
+    private static bool IsInQueue(Command command, RespRequest request)
+    {
+        if (!command.IsQueued)
+        {
+            return false;
+        }
+
+        var slot = default(Slot?);
+        foreach (var key in command.KeysOf(request))
+        {
+            if (Slot.Of(request.Word(key)) is var next && (slot ??= next) != next)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 }

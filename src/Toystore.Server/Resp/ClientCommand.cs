@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Server.Resp;
@@ -67,11 +68,11 @@ internal sealed class ClientCommand(Connections connections)
     private string Line(RespSession session) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db=0 sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction == Transaction.None ? -1 : 0)} cmd={session.LastCommand} user=default redir=-1 resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
+            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db=0 sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} cmd={session.LastCommand} user=default redir=-1 resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
         );
 
     private static string FlagOf(RespSession session) =>
-        session.Transaction != Transaction.None ? "x"
+        session.Transaction is not null ? "x"
         : Listens(session) ? "P"
         : "N";
 

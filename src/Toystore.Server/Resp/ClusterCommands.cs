@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using System.Net;
 using System.Text;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -34,8 +35,26 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>True if clients may use the command before they have authenticated.</summary>
     public bool IsForStrangers { get; init; }
 
-    /// <summary>True if the command also runs between <c>MULTI</c> and <c>EXEC</c>, where all other commands are refused.</summary>
+    /// <summary>True if the command runs at once between <c>MULTI</c> and <c>EXEC</c>, where all other commands are queued.</summary>
     public bool IsForTransactions { get; init; }
+
+    /// <summary>The command that the first owner of the keys runs for this one; null for a command of the door alone.</summary>
+    public StoreCommand? Store { get; init; }
+
+    /// <summary>
+    /// The function that returns the words for <see cref="Store"/> in the place of a request; null for its own. May throw
+    /// <see cref="CommandException"/>.
+    /// </summary>
+    public Func<Words, Words>? Translate { get; init; }
+
+    /// <summary>True if the requests of one slot keep their order without waiting for each other (<see cref="Claims"/>).</summary>
+    public bool IsQueued { get; init; }
+
+    /// <summary>The form of the command that joins the queue of its slot, if it has another one as well.</summary>
+    public Command? Queued { get; init; }
+
+    /// <summary>The form of the command for requests that may wait for elements; null if none does.</summary>
+    public Command? Waiting { get; init; }
 
     /// <summary>The subcommands and their effects, as <c>HELP</c> shows them; empty if there are none.</summary>
     public IReadOnlyList<(string Usage, string Effect)> Subcommands { get; init; } = [];
@@ -71,20 +90,29 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
 
-    /// <summary>Returns the indexes of the keys in a request with this number of words.</summary>
-    public KeyPlaces KeysOf(int words) =>
-        new(KeyFirst, KeyFirst == 0 ? -1 : Math.Min(KeyLast < 0 ? words + KeyLast : KeyLast, words - 1), KeyStep);
+    /// <summary>Returns the indexes of the keys in a request.</summary>
+    public KeyPlaces KeysOf(Words request) =>
+        Store?.FindKeys?.Invoke(request).ToArray() is { } found
+            ? new(0, found.Length - 1, 1, found)
+            : new(
+                KeyFirst,
+                KeyFirst == 0 ? -1 : Math.Min(KeyLast < 0 ? request.Count + KeyLast : KeyLast, request.Count - 1),
+                KeyStep,
+                null
+            );
 
-    /// <summary>The indexes of a request's keys, enumerated without a list.</summary>
-    internal readonly struct KeyPlaces(int first, int last, int step)
+    /// <summary>The indexes of a request's keys, enumerated without a list unless they depend on its arguments.</summary>
+    internal readonly struct KeyPlaces(int first, int last, int step, int[]? found)
     {
-        public Enumerator GetEnumerator() => new(first, last, step);
+        public Enumerator GetEnumerator() => new(first, last, step, found);
 
-        internal struct Enumerator(int first, int last, int step)
+        internal struct Enumerator(int first, int last, int step, int[]? found)
         {
-            public int Current { get; private set; } = first - step;
+            private int _at = first - step;
 
-            public bool MoveNext() => (Current += step) <= last;
+            public readonly int Current => found is null ? _at : found[_at];
+
+            public bool MoveNext() => (_at += step) <= last;
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -11,9 +12,14 @@ internal sealed class CommandTable
     private readonly FrozenDictionary<string, Command> _commands;
     private readonly FrozenDictionary<string, Command>.AlternateLookup<ReadOnlySpan<char>> _byName;
 
+    /// <summary>Creates the table. Of two commands with one name, the later one counts.</summary>
     public CommandTable(IEnumerable<Command> commands)
     {
-        _commands = commands.Select(WithHelp).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
+        _commands = commands
+            .Reverse()
+            .DistinctBy(command => command.Name)
+            .Select(WithHelp)
+            .ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
         _byName = _commands.GetAlternateLookup<ReadOnlySpan<char>>();
     }
 

@@ -1,3 +1,4 @@
+using Toystore.Node.Commands;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

@@ -2,12 +2,13 @@ using System.Security.Cryptography;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>Commands that go through all keys of the cluster, a page at a time.</summary>
-internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
+internal sealed class KeyspaceCommands(IToystore store)
 {
     private const int CountUsual = 10;
     private const int DeletesAtOnce = 64;
@@ -97,7 +98,7 @@ internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
             return new Reply.Error("ERR invalid cursor");
         }
 
-        var (pattern, count, isOther) = (ReadOnlyMemory<byte>.Empty, (long)CountUsual, false);
+        var (pattern, count, type) = (ReadOnlyMemory<byte>.Empty, (long)CountUsual, default(string));
         for (var index = 2; index < request.Count; index += 2)
         {
             if (index + 1 == request.Count)
@@ -111,7 +112,7 @@ internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
             }
             else if (request.Is(index, "TYPE"u8))
             {
-                isOther = !request.Is(index + 1, "string"u8); // there is no other type
+                type = request.Text(index + 1).ToLowerInvariant();
             }
             else if (!request.Is(index, "COUNT"u8))
             {
@@ -127,9 +128,9 @@ internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
             }
         }
 
-        if (cursor >> ScanCursor.Bits != 0 || isOther)
+        if (cursor >> ScanCursor.Bits != 0)
         {
-            return new Reply.Array([Reply.Of("0"), Reply.Array.Empty]); // the cursor or the type is not one of Toystore's, so no keys follow
+            return new Reply.Array([Reply.Of("0"), Reply.Array.Empty]); // the cursor is not one of Toystore's, so no keys follow
         }
 
         var outcome = await store.ListAsync(
@@ -145,7 +146,22 @@ internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
             return Unavailable;
         }
 
-        var keys = page.Keys.Where(key => pattern.IsEmpty || GlobPattern.Matches(pattern.Span, key.Span));
+        var keys = page.Keys.Where(key => pattern.IsEmpty || GlobPattern.Matches(pattern.Span, key.Span)).ToList();
+        if (type is not null)
+        {
+            var types = await session.Keys.EachAsync(keys.Count, async i =>
+                await session.Keys.LookAsync(keys[i]) is var (look, problem) && problem is not null
+                    ? problem
+                    : Reply.Of(look.Type.Name() == type)
+            );
+            if (types.FirstOrDefault(static reply => reply is Reply.Error) is { } failure)
+            {
+                return failure;
+            }
+
+            keys = [.. keys.Where((_, i) => types[i] == Reply.One)];
+        }
+
         return new Reply.Array([
             Reply.Of((page.Next is { } last ? ScanCursor.After(last) : 0).ToString(System.Globalization.CultureInfo.InvariantCulture)),
             Shown(keys),
@@ -217,7 +233,7 @@ internal sealed class KeyspaceCommands(IToystore store, StoreCalls calls)
         {
             Reply? problem = null;
             await Parallel.ForEachAsync(page, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
-                problem = await calls.SetAsync(session, key, null) ?? problem
+                problem = await session.Keys.SetAsync(key, null) ?? problem
             );
             return problem;
         }) ?? Reply.Ok;

@@ -1,3 +1,4 @@
+using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 

@@ -1,3 +1,5 @@
+using Toystore.Node.Commands;
+
 namespace Toystore.Server.Resp;
 
 /// <summary>An entry in the queue of replies: a reply that is awaited, or a marker between replies.</summary>

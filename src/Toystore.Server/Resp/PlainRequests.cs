@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Node.Commands;
 using Toystore.Node.Requests;
 
 namespace Toystore.Server.Resp;
@@ -269,7 +270,7 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
         {
             null => command.RunAsync(session, request).AsTask(),
             WriteOutcome.Done => null,
-            _ => Task.FromResult(StoreCalls.Problem(outcome)),
+            _ => Task.FromResult(Errors.Of(outcome)),
         };
 
     // Number: that of the request in its batch. At: where its reply begins.

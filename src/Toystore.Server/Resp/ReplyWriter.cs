@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -38,6 +39,27 @@ internal static class ReplyWriter
                 break;
             case Reply.Map(var items):
                 Items(to, version == 3 ? '%' : '*', version == 3 ? items.Count / 2 : items.Count, items, version);
+                break;
+            case Reply.Set(var items):
+                Items(to, version == 3 ? '~' : '*', items.Count, items, version);
+                break;
+            case Reply.Pairs(var items) when version == 3:
+                Write(to, Reply.Of(items.Chunk(2).Select(Reply.Of)), version);
+                break;
+            case Reply.Pairs(var items):
+                Items(to, '*', items.Count, items, version);
+                break;
+            case Reply.Double(var number) when version == 3:
+                Line(to, ',', Doubles.Text(number));
+                break;
+            case Reply.Double(var number):
+                Write(to, Reply.Of(Doubles.Text(number)), version);
+                break;
+            case Reply.Boolean(var isTrue):
+                to.Write(version == 3 ? (isTrue ? "#t\r\n"u8 : "#f\r\n"u8) : (isTrue ? ":1\r\n"u8 : ":0\r\n"u8));
+                break;
+            case Reply.Either(var inVersion2, var inVersion3):
+                Write(to, version == 3 ? inVersion3 : inVersion2, version);
                 break;
             case Reply.Verbatim(var text) when version == 3:
                 Text(to, text);
@@ -115,6 +137,8 @@ internal static class ReplyWriter
         var span = to.GetSpan(encoding.GetMaxByteCount(text.Length) + 3);
         span[0] = (byte)kind;
         var length = encoding.GetBytes(text, span[1..]);
+        span.Slice(1, length).Replace((byte)'\r', (byte)' '); // an error may echo anything
+        span.Slice(1, length).Replace((byte)'\n', (byte)' ');
         "\r\n"u8.CopyTo(span[(1 + length)..]);
         to.Advance(length + 3);
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Toystore.Node.Commands;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -230,7 +231,7 @@ internal sealed partial class RespConnection
         request!.HasReplyRoom = place.IsThere;
         var later = place.IsThere
             ? await ReplyOfAsync(Run(command!, request))
-            : StoreCalls.Problem(new ReadOutcome.Overloaded(TimeSpan.FromSeconds(1)));
+            : Errors.Of(new ReadOutcome.Overloaded(TimeSpan.FromSeconds(1)));
         return (later, place);
     }
 

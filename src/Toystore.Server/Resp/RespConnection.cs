@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Commands;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
@@ -54,6 +55,7 @@ internal sealed partial class RespConnection(
     public async Task RunAsync()
     {
         session.Wake = () => _pending.Writer.TryWrite(new PendingReply(default) { IsWake = true }); // if the queue is full, the loop that answers it looks anyway
+        session.Ended = _ended.Task;
         var answering = AnswerAsync();
         try
         {
@@ -179,7 +181,7 @@ internal sealed partial class RespConnection(
                 }
             }
 
-            _claims.Add(command, request);
+            _claims.Add(command, request, isPostponed: waits);
         }
 
         if (command is { IgnoresPauses: false } && !connections.MayBegin(command).IsCompleted && !await WaitAsync(command))
@@ -243,7 +245,7 @@ internal sealed partial class RespConnection(
     {
         if (
             batches is null
-            || session is not { IsAdmitted: true, Transaction: Transaction.None, Silence: Silence.None, R: null, W: null }
+            || session is not { IsAdmitted: true, Transaction: null, Silence: Silence.None, R: null, W: null }
             || _isCut
             || session.IsListening
             || _plain.CommandOf(request) is not { } command
@@ -314,7 +316,7 @@ internal sealed partial class RespConnection(
         return true;
     }
 
-    // Returns the command to run, or the error if the request is not allowed in the current state of the session.
+    // Returns the command to run, or the reply if the request is queued, or not allowed in the current state of the session.
     private (Command? Command, Reply? Problem) Find(RespRequest request)
     {
         var (command, problem) = commands.Find(request);
@@ -330,14 +332,30 @@ internal sealed partial class RespConnection(
             return (null, Errors.Listening(command.NameOf(request)));
         }
 
-        if (session.Transaction == Transaction.None || command is { IsForTransactions: true })
+        if (session.Transaction is { } transaction && command is not { IsForTransactions: true })
         {
-            return (command, problem);
+            return (null, command is null ? transaction.Refuse(problem!) : transaction.Add(command, request));
         }
 
-        session.Transaction = Transaction.Refused;
-        command?.Calls.Reject();
-        return (null, problem ?? Errors.InTransaction);
+        return (
+            command is null ? null
+            : Waits(command, request) ? command.Waiting
+            : _claims.FormOf(command, request),
+            problem
+        );
+    }
+
+    // A wrong timeout is left to the form that waits, which has the error for it.
+    private static bool Waits(Command command, RespRequest request)
+    {
+        try
+        {
+            return command.Waiting is not null && command.Store!.WaitsFor!(request) is not null;
+        }
+        catch (CommandException)
+        {
+            return true;
+        }
     }
 
     // Waits until no pause holds the command back; false if the connection ends before.
@@ -382,7 +400,7 @@ internal sealed partial class RespConnection(
         return reply is Reply.Bulk { Bytes.Length: > LongBytes } && Volatile.Read(ref _next) < number ? Reply.Later.Instance : reply;
     }
 
-    private static bool CanRepeat(Command? command) => command is { Writes: false, IsAlone: false, KeyFirst: > 0 };
+    private static bool CanRepeat(Command? command) => command is { Writes: false, IsAlone: false, IsQueued: false, KeyFirst: > 0 };
 
     private ValueTask<Reply> Run(Command command, RespRequest request)
     {

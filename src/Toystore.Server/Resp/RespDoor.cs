@@ -17,6 +17,8 @@ internal sealed class RespDoor : ConnectionHandler
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _time;
+    private readonly IToystore _store;
+    private readonly OwnerCommands _owners;
     private readonly Connections _connections;
     private readonly SlowLog _slow;
     private readonly CommandTable _commands;
@@ -42,25 +44,24 @@ internal sealed class RespDoor : ConnectionHandler
             options.Access,
             options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time)
         );
-        var calls = new StoreCalls(store, time);
+        (_store, _owners) = (store, new OwnerCommands(node));
         var version = typeof(RespDoor)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+')[0]
             ?? "0";
-        var keyspace = new KeyspaceCommands(store, calls);
+        var keyspace = new KeyspaceCommands(store);
         var listeners = node?.Listeners ?? new Listeners();
         var alone = node is null ? new Publisher(listeners, static _ => []) : null;
         var messages = new MessageCommands(listeners, () => alone ?? node!.Publisher);
         _commands = new CommandTable([
             .. new ConnectionCommands(_connections, _access, ServerCommands.RedisVersion).All,
-            .. TransactionCommands.All,
-            .. new StringCommands(calls, options.ValueBytesMax).All,
-            .. new KeyCommands(calls).All,
+            .. new TransactionCommands(_owners).All,
+            .. _owners.All,
             .. keyspace.All,
             .. messages.All,
             .. new ToyCommands(store, () => _commands!).All,
             .. new ClusterCommands(cluster, options.Self, keyspace).All,
-            .. new ServerCommands(() => _commands!, _connections, _slow, keyspace, calls, messages, version).All,
+            .. new ServerCommands(() => _commands!, _connections, _slow, keyspace, time, messages, version).All,
         ]);
     }
 
@@ -76,6 +77,7 @@ internal sealed class RespDoor : ConnectionHandler
             connection.LocalEndPoint?.ToString() ?? "?:0",
             _access is null || connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null
         );
+        session.Keys = new SessionKeys(session, _store, _owners, _valueBytesMax, _time);
         try
         {
             using var serving = new RespConnection(

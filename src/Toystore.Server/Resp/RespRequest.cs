@@ -1,4 +1,5 @@
 using System.Buffers;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -6,7 +7,7 @@ namespace Toystore.Server.Resp;
 /// One request: the name of a command and its arguments, one after the other in rented memory. They must not be used after the request is
 /// disposed of.
 /// </summary>
-internal sealed class RespRequest : IDisposable
+internal sealed class RespRequest : Words, IDisposable
 {
     /// <summary>The greatest total length of a request's words, in bytes; the same limit as in Redis.</summary>
     public const int BytesMax = 1 << 30;
@@ -25,19 +26,13 @@ internal sealed class RespRequest : IDisposable
     private int _dropped; // bytes that were dropped after a problem
     private int[] _ends = new int[4];
 
-    /// <summary>The number of complete words, including the command's name; 0 before the first.</summary>
-    public int Count { get; private set; }
-
-    /// <summary>True if room for a large reply is reserved.</summary>
-    public bool HasReplyRoom { get; set; }
-
     /// <summary>
     /// The reason to refuse the request, although it could be parsed; null if there is none. Arguments after the problem are not kept.
     /// </summary>
     public string? Problem { get; private set; }
 
-    /// <summary>The word at an index: 0 for the command's name, 1 and more for the arguments.</summary>
-    public ReadOnlyMemory<byte> this[int index]
+    /// <inheritdoc/>
+    public override ReadOnlyMemory<byte> this[int index]
     {
         get
         {
@@ -50,6 +45,19 @@ internal sealed class RespRequest : IDisposable
     /// <summary>Returns an empty request, rather one that was recycled.</summary>
     public static RespRequest Rent() => _spares?.TryPop(out var spare) == true ? spare : new RespRequest();
 
+    /// <summary>Returns a request with copies of these words.</summary>
+    public static RespRequest Of(IEnumerable<ReadOnlyMemory<byte>> words)
+    {
+        var request = new RespRequest();
+        foreach (var word in words)
+        {
+            request.Append(word.Span);
+            request.Complete();
+        }
+
+        return request;
+    }
+
     /// <summary>Disposes of a request that nobody uses any more, and keeps it for <see cref="Rent"/>.</summary>
     public void Recycle()
     {
@@ -60,8 +68,8 @@ internal sealed class RespRequest : IDisposable
         }
     }
 
-    /// <summary>Returns the bytes of the word at an index.</summary>
-    public ReadOnlySpan<byte> Word(int index)
+    /// <inheritdoc/>
+    public override ReadOnlySpan<byte> Word(int index)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count, nameof(index));
         var start = index == 0 ? 0 : _ends[index - 1];
@@ -71,7 +79,8 @@ internal sealed class RespRequest : IDisposable
     /// <summary>
     /// Returns an argument in memory that stays valid after the request is gone: a large one as it is, a small one as a copy.
     /// </summary>
-    public ReadOnlyMemory<byte> Take(int index) => _isRented || ValueRoom.IsSmall(this[index].Length) ? this[index].ToArray() : this[index];
+    public override ReadOnlyMemory<byte> Take(int index) =>
+        _isRented || ValueRoom.IsSmall(this[index].Length) ? this[index].ToArray() : this[index];
 
     /// <summary>
     /// Notes a problem, unless there is one already. What comes after it is counted but not kept, so that the next request can be read.

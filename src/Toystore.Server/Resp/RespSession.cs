@@ -1,3 +1,6 @@
+using Toystore.Core;
+using Toystore.Node.Commands;
+
 namespace Toystore.Server.Resp;
 
 /// <summary>The state of a connection: what the client has said of itself, and how it wants to be served.</summary>
@@ -51,8 +54,17 @@ internal sealed class RespSession(long id)
     /// <summary>The requests that get no reply.</summary>
     public Silence Silence { get; set; }
 
-    /// <summary>The state of the connection's transaction.</summary>
-    public Transaction Transaction { get; set; }
+    /// <summary>The open transaction; null if there is none.</summary>
+    public Transaction? Transaction { get; set; }
+
+    /// <summary>The keys that the client watches, each with its version then; null if that could not be read.</summary>
+    public Dictionary<Key, long?> Watched => field ??= [];
+
+    /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
+    public IKeys Keys { get; set; } = null!;
+
+    /// <summary>The task that completes when the client sends nothing more, or the node stops.</summary>
+    public Task Ended { get; set; } = Task.CompletedTask;
 
     /// <summary>
     /// The channels that the client listens to; null if it never did. Once there are any, one loop sends replies and messages alike.
@@ -84,7 +96,8 @@ internal sealed class RespSession(long id)
     public void Reset()
     {
         Subscriptions?.Dispose();
-        (Version, Name, R, W, Silence, Transaction, IsAdmitted) = (2, "", null, null, Silence.None, Transaction.None, IsAdmittedAnyway);
+        (Version, Name, R, W, Silence, Transaction, IsAdmitted) = (2, "", null, null, Silence.None, null, IsAdmittedAnyway);
+        Watched.Clear();
     }
 }
 
@@ -99,17 +112,4 @@ internal enum Silence
 
     /// <summary>All requests.</summary>
     All,
-}
-
-/// <summary>The state of a transaction, from <c>MULTI</c> to <c>EXEC</c>.</summary>
-internal enum Transaction
-{
-    /// <summary>No transaction is open.</summary>
-    None,
-
-    /// <summary>A transaction is open, and has no commands yet.</summary>
-    Empty,
-
-    /// <summary>A transaction is open, and at least one command was refused: <c>EXEC</c> will abort.</summary>
-    Refused,
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 
@@ -12,7 +13,7 @@ internal sealed class ServerCommands(
     Connections connections,
     SlowLog slow,
     KeyspaceCommands keyspace,
-    StoreCalls store,
+    TimeProvider time,
     MessageCommands messages,
     string version
 )
@@ -35,15 +36,16 @@ internal sealed class ServerCommands(
         ("timeout", "0"),
     ];
 
+    private const int SharedDigitsMax = 4; // of the numbers that Redis keeps once for all keys
     private const string Calls = "Commandstats"; // shown only to clients that ask for it, or for all sections
 
     private static readonly string[] Objects = ["ENCODING", "REFCOUNT", "IDLETIME", "FREQ"];
 
-    private readonly DateTimeOffset _began = store.Now;
+    private readonly DateTimeOffset _began = time.GetUtcNow();
 
     public IEnumerable<Command> All =>
         [
-            new("time", 1, Time),
+            new("time", 1, (_, _) => new(NodeCommands.TimeOf(time.GetUtcNow()))),
             new("info", -1, InfoAsync),
             new("command", -1, (_, request) => new ValueTask<Reply>(Commands(request)))
             {
@@ -103,14 +105,6 @@ internal sealed class ServerCommands(
             },
         ];
 
-    private ValueTask<Reply> Time(RespSession session, RespRequest request)
-    {
-        var microseconds = (store.Now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        return new(new Reply.Array([Text(microseconds / 1_000_000), Text(microseconds % 1_000_000)]));
-    }
-
-    private static Reply Text(long number) => Reply.Of(number.ToString(CultureInfo.InvariantCulture));
-
     private async ValueTask<Reply> InfoAsync(RespSession session, RespRequest request)
     {
         var wanted = Enumerable.Range(1, request.Count - 1).Select(index => request.Text(index).ToLowerInvariant()).ToHashSet();
@@ -135,7 +129,7 @@ internal sealed class ServerCommands(
     private async ValueTask<IReadOnlyList<(string Name, string[] Lines)>> SectionsAsync(bool counts)
     {
         var keys = counts ? await keyspace.CountAsync() : null;
-        var up = store.Now - _began;
+        var up = time.GetUtcNow() - _began;
         var (memory, processor) = (GC.GetTotalMemory(forceFullCollection: false), Environment.CpuUsage);
         return
         [
@@ -247,7 +241,7 @@ internal sealed class ServerCommands(
         }
 
         var keys = new List<Reply>();
-        foreach (var key in command.KeysOf(request.Count - 2))
+        foreach (var key in command.KeysOf(new WordList([.. request.Kept().All.Skip(2)])))
         {
             keys.Add(new Reply.Bulk(request[key + 2].ToArray()));
         }
@@ -262,9 +256,11 @@ internal sealed class ServerCommands(
             new Reply.Array([
                 new Reply.Simple(
                     command.Writes ? "write"
-                    : command.KeyFirst > 0 ? "readonly"
+                    : command.KeyFirst > 0 || command.Store is not null ? "readonly"
                     : "fast"
                 ),
+                .. command.Waiting is null ? [] : (Reply[])[new Reply.Simple("blocking")],
+                .. command.Store?.FindKeys is null ? [] : (Reply[])[new Reply.Simple("movablekeys")],
             ]),
             new Reply.Integer(command.KeyFirst),
             new Reply.Integer(command.KeyLast),
@@ -302,29 +298,26 @@ internal sealed class ServerCommands(
             : Errors.Subcommand("CONFIG", request.Text(1));
     }
 
-    private async ValueTask<Reply> ObjectAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> ObjectAsync(RespSession session, RespRequest request)
     {
         if (request.Count != 3 || !Objects.Contains(request.Text(1).ToUpperInvariant()))
         {
             return Errors.Subcommand("OBJECT", request.Text(1));
         }
 
-        var (value, problem) = request.TryKey(2, out var key) ? await store.GetAsync(session, key) : default;
-        if (problem is not null || value is not { } there)
+        var (look, problem) = request.TryKey(2, out var key) ? await session.Keys.LookAsync(key) : default;
+        if (problem is not null || look.Type == KeyType.None)
         {
             return problem ?? Reply.Null.Instance;
         }
 
         return request.Text(1).ToUpperInvariant() switch
         {
-            "ENCODING" => Reply.Of(
-                Arguments.TryInteger(there.Bytes.Span, out _) ? "int"
-                : there.Bytes.Length <= 44 ? "embstr"
-                : "raw"
-            ),
-            "REFCOUNT" => Arguments.TryInteger(there.Bytes.Span, out var number) && number is >= 0 and < 10_000
+            "ENCODING" => Reply.Of(look.Encoding),
+            "REFCOUNT" => look is { Encoding: "int", Bytes: <= SharedDigitsMax }
+            && (await session.Keys.GetAsync(key)).Value?.Bytes.Span[0] != '-'
                 ? new Reply.Integer(int.MaxValue)
-                : Reply.One, // as Redis says of numbers that it shares
+                : Reply.One,
             "IDLETIME" => Reply.Zero,
             _ => new Reply.Error(
                 "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
@@ -332,15 +325,15 @@ internal sealed class ServerCommands(
         };
     }
 
-    private async ValueTask<Reply> MemoryAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> MemoryAsync(RespSession session, RespRequest request)
     {
         if (!request.Is(1, "USAGE"u8) || request.Count is not (3 or 5))
         {
             return Errors.Subcommand("MEMORY", request.Text(1));
         }
 
-        var (value, problem) = request.TryKey(2, out var key) ? await store.GetAsync(session, key) : default;
-        return problem ?? (value is { } there ? new Reply.Integer(key.Length + there.Bytes.Length) : Reply.Null.Instance);
+        var (look, problem) = request.TryKey(2, out var key) ? await session.Keys.LookAsync(key) : default;
+        return problem ?? (look.Type != KeyType.None ? new Reply.Integer(key.Length + look.Bytes) : Reply.Null.Instance);
     }
 
     private Reply Slow(RespRequest request)

@@ -1,4 +1,5 @@
 using System.Text;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

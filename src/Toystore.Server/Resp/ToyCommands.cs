@@ -1,5 +1,6 @@
 using System.Globalization;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -45,7 +46,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             ]),
             ReadOutcome.NotFound { Context: { } context } => new Reply.Array([Reply.Of(context.Text)]),
             ReadOutcome.NotFound => Reply.NullArray.Instance,
-            var problem => StoreCalls.Problem(problem),
+            var problem => Errors.Of(problem),
         };
     }
 
@@ -83,7 +84,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             Context = hasContext ? new ContextToken(request.Text(words + 1)) : null,
         };
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
-        return outcome is WriteOutcome.Done done ? Reply.Of(done.Context.Text) : StoreCalls.Problem(outcome);
+        return outcome is WriteOutcome.Done done ? Reply.Of(done.Context.Text) : Errors.Of(outcome);
     }
 
     // TOY.CONSISTENCY r w applies to the connection from now on. With a command after it, it applies to that command only.
@@ -100,12 +101,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return Reply.Ok;
         }
 
-        using var inner = new RespRequest();
-        for (var index = 3; index < request.Count; index++)
-        {
-            inner.Append(request[index].Span);
-            inner.Complete();
-        }
+        using var inner = RespRequest.Of(Enumerable.Range(3, request.Count - 3).Select(index => request[index]));
 
         var (command, problem) = commands().Find(inner);
         if (command is null)

@@ -1,74 +1,175 @@
+using Toystore.Core;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// <c>MULTI</c> and related commands. Transactions are not supported, and none may run in part: many clients send a transaction in one
-/// packet, look at the errors afterwards, and retry. So <c>MULTI</c> opens a transaction as in Redis, its commands are refused
-/// (<see cref="Command.IsForTransactions"/>), and <c>EXEC</c> aborts.
+/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their first owner as one job, with the versions that
+/// <c>WATCH</c> has read. Commands of the door, such as <c>PUBLISH</c>, run when that has been stored.
 /// </summary>
-internal static class TransactionCommands
+internal sealed class TransactionCommands(OwnerCommands owners)
 {
-    private static readonly Reply Aborted = new Reply.Error(
-        "EXECABORT Toystore has no transactions: nothing between MULTI and EXEC was run"
-    );
+    private const int WatchedMax = 10_000;
 
-    public static IEnumerable<Command> All =>
+    private static readonly Reply Aborted = new Reply.Error("EXECABORT Transaction discarded because of previous errors.");
+
+    public IEnumerable<Command> All =>
         [
-            new("multi", 1, (session, _) => new(Begin(session)))
+            Own("multi", 1, (session, _) => new(Begin(session))) with
             {
-                IsAlone = true,
                 IgnoresPauses = true,
-                IsForTransactions = true,
             },
-            new("exec", 1, (session, _) =>
-                new(End(session, "EXEC", session.Transaction == Transaction.Refused ? Aborted : Reply.Array.Empty))
-            )
+            Own("exec", 1, (session, _) => RunAsync(session)) with
             {
-                IsAlone = true,
-                IgnoresPauses = true,
-                IsForTransactions = true,
+                Writes = true,
             },
-            new("discard", 1, (session, _) => new(End(session, "DISCARD", Reply.Ok)))
+            Own("discard", 1, (session, _) => new(End(session) is (null, _) ? Without("DISCARD") : Reply.Ok)) with
             {
-                IsAlone = true,
                 IgnoresPauses = true,
-                IsForTransactions = true,
             },
-            new("watch", -2, (session, _) =>
-                new(
-                    new Reply.Error(
-                        session.Transaction == Transaction.None
-                            ? "ERR Toystore has no transactions: no key can be watched"
-                            : "ERR WATCH inside MULTI is not allowed"
-                    )
-                )
-            )
+            Own("watch", -2, WatchAsync) with
             {
-                IsAlone = true,
-                IgnoresPauses = true,
-                IsForTransactions = true,
+                KeyFirst = 1,
+                KeyLast = -1,
             },
-            new("unwatch", 1, static (_, _) => new(Reply.Ok)),
+            new("unwatch", 1, static (session, _) => new(Forget(session))) { IsAlone = true },
         ];
+
+    private static Command Own(string name, int arity, CommandAction run) =>
+        new(name, arity, run) { IsAlone = true, IsForTransactions = true };
+
+    private static Reply.Error Without(string command) => new($"ERR {command} without MULTI");
 
     private static Reply Begin(RespSession session)
     {
-        if (session.Transaction != Transaction.None)
+        if (session.Transaction is not null)
         {
             return new Reply.Error("ERR MULTI calls can not be nested");
         }
 
-        session.Transaction = Transaction.Empty;
+        session.Transaction = new Transaction();
         return Reply.Ok;
     }
 
-    private static Reply End(RespSession session, string command, Reply reply)
+    private static Reply Forget(RespSession session)
     {
-        if (session.Transaction == Transaction.None)
+        session.Watched.Clear();
+        return Reply.Ok;
+    }
+
+    private static (Transaction? Transaction, (Key, long?)[] Watched) End(RespSession session)
+    {
+        (Transaction?, (Key, long?)[]) ended = (session.Transaction, [.. session.Watched.Select(static each => (each.Key, each.Value))]);
+        if (session.Transaction is not null)
         {
-            return new Reply.Error($"ERR {command} without MULTI");
+            session.Transaction = null;
+            session.Watched.Clear();
         }
 
-        session.Transaction = Transaction.None;
-        return reply;
+        return ended;
+    }
+
+    // A key whose version could not be read counts as changed: many clients send EXEC without looking at the reply of WATCH.
+    private async ValueTask<Reply> WatchAsync(RespSession session, RespRequest request)
+    {
+        if (session.Transaction is not null)
+        {
+            return new Reply.Error("ERR WATCH inside MULTI is not allowed");
+        }
+
+        var problem = default(Reply);
+        for (var index = 1; index < request.Count; index++)
+        {
+            if (!request.TryKey(index, out var key) || session.Watched.ContainsKey(key))
+            {
+                continue; // a key that cannot exist does not change
+            }
+
+            if (session.Watched.Count == WatchedMax)
+            {
+                session.Watched[session.Watched.Keys.First()] = null;
+                return new Reply.Error($"ERR A connection watches at most {WatchedMax} keys.");
+            }
+
+            var version = problem ?? await owners.RunAsync(Words.Of(NodeCommands.Version, key));
+            session.Watched[key] = (version as Reply.Integer)?.Value;
+            problem = version as Reply.Error;
+        }
+
+        return problem ?? Reply.Ok;
+    }
+
+    private async ValueTask<Reply> RunAsync(RespSession session)
+    {
+        var (transaction, watched) = End(session);
+        if (transaction is not { IsSpoiled: false, Requests: var requests })
+        {
+            return transaction is null ? Without("EXEC") : Aborted;
+        }
+
+        if (
+            requests.Any(static each => each.Command.Store is not null)
+            && requests.FirstOrDefault(static each => each.Command is { Store: null } and ({ Writes: true } or { KeyFirst: > 0 })).Command
+                is { } other
+        )
+        {
+            return new Reply.Error(
+                $"EXECABORT {other.Name.ToUpperInvariant()} cannot be one step with commands about keys; nothing was run."
+            );
+        }
+
+        if (watched.Any(static each => each.Item2 is null))
+        {
+            return Reply.NullArray.Instance;
+        }
+
+        var replies = new Reply?[requests.Count];
+        var job = new Job(Translated(requests, replies))
+        {
+            IsTransaction = true,
+            Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
+        };
+        var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await owners.RunAsync(job);
+        if (ran is not Reply.Array(var stored))
+        {
+            return ran;
+        }
+
+        for (int index = 0, next = 0; index < replies.Length; index++)
+        {
+            replies[index] ??= requests[index].Command.Store is null ? await RunHereAsync(session, requests[index]) : stored[next++];
+        }
+
+        return new Reply.Array(replies!);
+    }
+
+    // Returns the requests for the owner. One that cannot be translated gets its error as its reply.
+    private static List<WordList> Translated(IReadOnlyList<(Command Command, WordList Request)> requests, Reply?[] replies)
+    {
+        var translated = new List<WordList>();
+        for (var index = 0; index < requests.Count; index++)
+        {
+            try
+            {
+                if (requests[index] is ({ Store: not null } command, var request))
+                {
+                    translated.Add((command.Translate?.Invoke(request) ?? request).Kept());
+                }
+            }
+            catch (CommandException problem)
+            {
+                replies[index] = problem.Reply;
+            }
+        }
+
+        return translated;
+    }
+
+    private static async ValueTask<Reply> RunHereAsync(RespSession session, (Command Command, WordList Request) queued)
+    {
+        using var request = RespRequest.Of(queued.Request.All);
+        var reply = await queued.Command.RunAsync(session, request);
+        return reply is Reply.Bulk(var bytes) ? new Reply.Bulk(bytes.ToArray()) : reply; // it may stand in the memory of the request
     }
 }

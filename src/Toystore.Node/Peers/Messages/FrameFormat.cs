@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 6; // 1 and 2 are released: they do not change any more
+    public const ushort VersionMax = 7; // 1 and 2 are released: they do not change any more
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -56,6 +56,9 @@ internal static class FrameFormat
 
     /// <summary>The first version that is sent batches: <see cref="PeerRequest.Many"/>, and <see cref="PeerRequest.StorePlain"/>.</summary>
     public const ushort VersionOfBatches = 6;
+
+    /// <summary>The first version that has collections (<see cref="ClusterLevel.OfCollections"/>).</summary>
+    public const ushort VersionOfCollections = 7;
 
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
@@ -85,6 +88,7 @@ internal static class FrameFormat
     public static ushort VersionMinOf(int level) =>
         level switch
         {
+            >= ClusterLevel.OfCollections => VersionOfCollections,
             >= ClusterLevel.OfReplacing => VersionOfReplacing,
             >= ClusterLevel.OfContentEncodings => VersionOfContentEncodings,
             _ => VersionMin,
@@ -172,6 +176,15 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.StorePlain"/>.</summary>
     StorePlain = 25,
 
+    /// <summary><see cref="PeerRequest.StoreTogether"/>.</summary>
+    StoreTogether = 26,
+
+    /// <summary><see cref="PeerRequest.ScanElements"/>.</summary>
+    ScanElements = 27,
+
+    /// <summary><see cref="PeerRequest.RunJobs"/>.</summary>
+    RunJobs = 28,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -255,6 +268,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Channels"/>.</summary>
     Channels = 91,
+
+    /// <summary><see cref="PeerReply.Ran"/>.</summary>
+    Ran = 92,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

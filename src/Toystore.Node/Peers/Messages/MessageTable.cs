@@ -33,7 +33,10 @@ internal static class MessageTable
         new(FrameType.ReadValue, PeerRequest.ReadValue.Parse),
         new(FrameType.Publish, PeerRequest.Publish.Parse) { KeepsBytes = true },
         new(FrameType.AskChannels, PeerRequest.AskChannels.Parse),
-        new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true }
+        new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true },
+        new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
+        new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),
+        new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true }
     );
 
     private static readonly Row<PeerReply>?[] Replies = ByType<PeerReply>(
@@ -64,7 +67,8 @@ internal static class MessageTable
         new(FrameType.TellMany, PeerReply.Many.Parse) { KeepsBytes = true },
         new(FrameType.HeldValue, PeerReply.HeldValue.Parse) { KeepsBytes = true },
         new(FrameType.Published, PeerReply.Published.Parse),
-        new(FrameType.Channels, PeerReply.Channels.Parse)
+        new(FrameType.Channels, PeerReply.Channels.Parse),
+        new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true }
     );
 
     /// <summary>Returns how requests of this type are read; null for a type that this release does not know.</summary>

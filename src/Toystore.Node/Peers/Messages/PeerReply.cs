@@ -13,7 +13,7 @@ namespace Toystore.Node.Peers.Messages;
 /// The answer to a <see cref="PeerRequest"/>. Each says how it travels, as requests do; what is made at the sender and never sent goes as
 /// <see cref="Failed"/>.
 /// </summary>
-internal abstract record PeerReply
+internal abstract partial record PeerReply
 {
     // The bound for payloads of a few numbers, which is not worth computing.
     private const long Small = 32;
@@ -29,8 +29,8 @@ internal abstract record PeerReply
     /// <summary>An upper bound for the frame of the reply, in bytes.</summary>
     internal long SizeBound => FrameFormat.OverheadBytes + 16 + PayloadBound;
 
-    /// <summary>True if it has a value with a content encoding (<see cref="ClusterLevel.OfContentEncodings"/>).</summary>
-    internal virtual bool HasContentEncoding => false;
+    /// <summary>The cluster level that its values need (<see cref="ClusterLevel"/>).</summary>
+    internal virtual int Level => ClusterLevel.First;
 
     /// <summary>Writes the payload.</summary>
     internal abstract void Write(FrameWriter to);
@@ -42,7 +42,7 @@ internal abstract record PeerReply
 
         internal override long PayloadBound => 1 + (long)ContainerCodec.SizeOf(Container);
 
-        internal override bool HasContentEncoding => Container.Level >= ClusterLevel.OfContentEncodings;
+        internal override int Level => Container.Level;
 
         internal override void Write(FrameWriter to)
         {
@@ -172,7 +172,7 @@ internal abstract record PeerReply
             }
         }
 
-        internal override bool HasContentEncoding => Array.Exists(Each, static reply => reply.HasContentEncoding);
+        internal override int Level => Each.Max(static reply => reply.Level);
 
         internal override void Write(FrameWriter to)
         {
@@ -209,8 +209,10 @@ internal abstract record PeerReply
 
         internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
 
-        internal override bool HasContentEncoding =>
-            Outcome is ReadOutcome.Found found && found.Values.Any(static value => value.ContentEncoding is not null);
+        internal override int Level =>
+            Outcome is ReadOutcome.Found found && found.Values.Any(static value => value.ContentEncoding is not null)
+                ? ClusterLevel.OfContentEncodings
+                : ClusterLevel.First;
 
         internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
 
@@ -225,7 +227,8 @@ internal abstract record PeerReply
 
         internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
 
-        internal override bool HasContentEncoding => Outcome is WriteOutcome.Done { Update.Value.ContentEncoding: not null };
+        internal override int Level =>
+            Outcome is WriteOutcome.Done { Update.Value.ContentEncoding: not null } ? ClusterLevel.OfContentEncodings : ClusterLevel.First;
 
         internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
 
@@ -260,7 +263,7 @@ internal abstract record PeerReply
             }
         }
 
-        internal override bool HasContentEncoding => Page.Any(static held => held.Container.Level >= ClusterLevel.OfContentEncodings);
+        internal override int Level => Page.Select(static held => held.Container.Level).DefaultIfEmpty(ClusterLevel.First).Max();
 
         internal override void Write(FrameWriter to)
         {

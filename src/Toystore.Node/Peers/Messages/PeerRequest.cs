@@ -12,7 +12,7 @@ namespace Toystore.Node.Peers.Messages;
 /// A question or an order of one node to another. Each message says how it travels: the type of its frame, its payload, and how to read
 /// that (<c>Parse</c>), which <see cref="MessageTable"/> lists.
 /// </summary>
-internal abstract record PeerRequest
+internal abstract partial record PeerRequest
 {
     private PeerRequest() { }
 
@@ -30,8 +30,8 @@ internal abstract record PeerRequest
     /// <summary>The name of the span that follows it for a client; null for what nodes ask on their own account.</summary>
     internal virtual string? SpanName => null;
 
-    /// <summary>True if it has a value with a content encoding (<see cref="ClusterLevel.OfContentEncodings"/>).</summary>
-    internal virtual bool HasContentEncoding => false;
+    /// <summary>The cluster level that its values need (<see cref="ClusterLevel"/>).</summary>
+    internal virtual int Level => ClusterLevel.First;
 
     /// <summary>Returns a request that a peer of this version knows, and that asks for as much as this one.</summary>
     internal PeerRequest Within(ushort version) =>
@@ -140,7 +140,7 @@ internal abstract record PeerRequest
 
         internal override string SpanName => For == default ? "replica.write" : "standin.write";
 
-        internal override bool HasContentEncoding => Container.Level >= ClusterLevel.OfContentEncodings;
+        internal override int Level => Container.Level;
 
         internal override void Write(FrameWriter to)
         {
@@ -270,7 +270,7 @@ internal abstract record PeerRequest
 
         internal override string? SpanName => Each[0].SpanName;
 
-        internal override bool HasContentEncoding => Array.Exists(Each, static request => request.HasContentEncoding);
+        internal override int Level => Each.Max(static request => request.Level);
 
         internal override void Write(FrameWriter to)
         {
@@ -350,8 +350,10 @@ internal abstract record PeerRequest
 
         internal override string SpanName => "coordinate.write";
 
-        internal override bool HasContentEncoding =>
-            Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null };
+        internal override int Level =>
+            Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null }
+                ? ClusterLevel.OfContentEncodings
+                : ClusterLevel.First;
 
         internal override void Write(FrameWriter to)
         {

@@ -2,9 +2,10 @@ using System.Buffers;
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 using Toystore.Server.Resp;
 using Toystore.Tests.Server.Http;
-using Reply = Toystore.Server.Resp.Reply;
+using Reply = Toystore.Node.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
 

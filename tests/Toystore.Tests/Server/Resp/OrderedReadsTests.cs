@@ -1,5 +1,6 @@
+using Toystore.Node.Commands;
 using Toystore.Server.Resp;
-using RespReply = Toystore.Server.Resp.Reply;
+using RespReply = Toystore.Node.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
 

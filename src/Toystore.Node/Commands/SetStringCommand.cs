@@ -1,20 +1,21 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core;
 using Toystore.Tasks;
 
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Commands;
 
 /// <summary>
 /// The command <c>SET key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]</c>. Without
 /// NX, XX, GET and KEEPTTL, any owner can take the write. With one of them it depends on the current value, and goes to one owner.
 /// </summary>
-internal sealed class SetCommand(StoreCalls store)
+internal static class SetStringCommand
 {
     private const int AttemptsMax = 5;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
+    public static async ValueTask<Reply> RunAsync(IKeys keys, Words request)
     {
-        if (Parse(request, out var wanted) is { } wrong)
+        if (Parse(keys, request, out var wanted) is { } wrong)
         {
             return wrong;
         }
@@ -27,17 +28,21 @@ internal sealed class SetCommand(StoreCalls store)
         var value = new Value(request.Take(2), null, wanted.ExpiresAt); // owners may receive the value long after the request is gone
         if (!wanted.DependsOnValue)
         {
-            return await store.SetAsync(session, key, value) ?? Reply.Ok;
+            return await keys.SetAsync(key, value) ?? Reply.Ok;
         }
 
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            var (result, problem) = await store.UpdateAsync(
-                session,
+            var (result, problem) = await keys.UpdateAsync(
                 key,
                 new Update.Swap(value) { KeepsExpiry = wanted.KeepsExpiry },
                 wanted.Condition
             );
+            if (problem == Errors.WrongType && !wanted.Gets)
+            {
+                return await ReplaceCollectionAsync(keys, key, value, wanted);
+            }
+
             if (problem is not null)
             {
                 return problem;
@@ -56,7 +61,7 @@ internal sealed class SetCommand(StoreCalls store)
             }
 
             // A value exists, and GET returns it. If it has gone meanwhile, the new value can be set after all.
-            var (there, unread) = await store.GetAsync(session, key);
+            var (there, unread) = await keys.GetAsync(key);
             if (unread is not null || there is not null)
             {
                 return unread ?? new Reply.Bulk(there!.Value.Bytes);
@@ -66,7 +71,13 @@ internal sealed class SetCommand(StoreCalls store)
         return new Reply.Error("TRYAGAIN The value that is there has expired by the clock of one node, and not yet by that of another");
     }
 
-    private Reply? Parse(RespRequest request, out Wanted wanted)
+    private static async ValueTask<Reply> ReplaceCollectionAsync(IKeys keys, Key key, Value value, Wanted wanted)
+    {
+        var (look, problem) = wanted.KeepsExpiry ? await keys.LookAsync(key) : default;
+        return problem ?? await keys.SetAsync(key, value with { ExpiresAt = value.ExpiresAt ?? look.ExpiresAt }) ?? Reply.Ok;
+    }
+
+    private static Reply? Parse(IKeys keys, Words request, out Wanted wanted)
     {
         wanted = new Wanted();
         for (var index = 3; index < request.Count; index++)
@@ -105,7 +116,7 @@ internal sealed class SetCommand(StoreCalls store)
         // The number of an expiry is read only when all words are valid.
         var problem = default(Reply);
         wanted =
-            wanted.Moment == 0 ? wanted : wanted with { ExpiresAt = Expiry.Moment(request, wanted.Moment, store.Now, "set", out problem) };
+            wanted.Moment == 0 ? wanted : wanted with { ExpiresAt = Expiry.Moment(request, wanted.Moment, keys.Now, "set", out problem) };
         return problem;
     }
 

@@ -1,90 +1,87 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Tasks;
+using static Toystore.Node.Commands.StoreCommand;
 
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Commands;
 
 /// <summary>
 /// Commands for strings. Those that only write, or only read, go to any owner. Those that make a new value from the current one go to one
 /// owner.
 /// </summary>
-internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
+internal static class StringCommands
 {
-    public IEnumerable<Command> All =>
+    public static IEnumerable<StoreCommand> All =>
         [
-            Reads("get", 2, GetAsync),
-            Reads("strlen", 2, LengthAsync),
-            Reads("getrange", 4, RangeAsync),
-            Reads("substr", 4, RangeAsync),
-            Reads("mget", -2, GetManyAsync) with
+            ReadsAnywhere("get", 2, GetAsync),
+            ReadsAnywhere("strlen", 2, LengthAsync),
+            ReadsAnywhere("getrange", 4, RangeAsync),
+            ReadsAnywhere("substr", 4, RangeAsync),
+            ReadsAnywhere("mget", -2, GetManyAsync) with
             {
                 KeyLast = -1,
             },
-            Writes("set", -3, new SetCommand(store).RunAsync),
-            Writes("setnx", 3, SetIfAbsentAsync),
-            Writes("setex", 4, SetExpiringAsync),
-            Writes("psetex", 4, SetExpiringAsync),
-            Writes("getset", 3, SwapAsync),
-            Writes("getdel", 2, TakeAsync),
-            Writes("getex", -2, GetAndExpireAsync),
-            Writes("append", 3, AppendAsync),
-            Writes("setrange", 4, OverwriteAsync),
-            Writes("mset", -3, SetManyAsync) with
-            {
-                KeyLast = -1,
-                KeyStep = 2,
-            },
-            Writes("msetnx", -3, SetManyIfAbsentAsync) with
+            WritesAnywhere("set", -3, SetStringCommand.RunAsync),
+            WritesAnywhere("setnx", 3, SetIfAbsentAsync),
+            WritesAnywhere("setex", 4, SetExpiringAsync),
+            WritesAnywhere("psetex", 4, SetExpiringAsync),
+            WritesAnywhere("getset", 3, SwapAsync),
+            WritesAnywhere("getdel", 2, TakeAsync),
+            WritesAnywhere("getex", -2, GetAndExpireAsync),
+            WritesAnywhere("append", 3, AppendAsync),
+            WritesAnywhere("setrange", 4, OverwriteAsync),
+            WritesAnywhere("mset", -3, SetManyAsync) with
             {
                 KeyLast = -1,
                 KeyStep = 2,
             },
-            Writes("incr", 2, (session, request) => AddAsync(session, request, 1)),
-            Writes("decr", 2, (session, request) => AddAsync(session, request, -1)),
-            Writes("incrby", 3, (session, request) =>
-                request.TryInteger(2, out var by) ? AddAsync(session, request, by) : Now(Errors.NotAnInteger)
+            WritesAnywhere("msetnx", -3, SetManyIfAbsentAsync) with
+            {
+                KeyLast = -1,
+                KeyStep = 2,
+            },
+            WritesAnywhere("incr", 2, (keys, request) => AddAsync(keys, request, 1)),
+            WritesAnywhere("decr", 2, (keys, request) => AddAsync(keys, request, -1)),
+            WritesAnywhere("incrby", 3, (keys, request) =>
+                request.TryInteger(2, out var by) ? AddAsync(keys, request, by) : Now(Errors.NotAnInteger)
             ),
-            Writes("decrby", 3, (session, request) => !request.TryInteger(2, out var by) ? Now(Errors.NotAnInteger)
+            WritesAnywhere("decrby", 3, (keys, request) => !request.TryInteger(2, out var by) ? Now(Errors.NotAnInteger)
                 : by == long.MinValue ? Now(new Reply.Error("ERR decrement would overflow"))
-                : AddAsync(session, request, -by)),
-            Writes("incrbyfloat", 3, AddFractionAsync),
+                : AddAsync(keys, request, -by)),
+            WritesAnywhere("incrbyfloat", 3, AddFractionAsync),
         ];
-
-    private static Command Reads(string name, int arity, CommandAction run) => new(name, arity, run) { KeyFirst = 1, KeyLast = 1 };
-
-    private static Command Writes(string name, int arity, CommandAction run) => Reads(name, arity, run) with { Writes = true };
 
     private static ValueTask<Reply> Now(Reply reply) => new(reply);
 
     private static Reply Shown(Value? value) => value is { } there ? new Reply.Bulk(there.Bytes) : Reply.Null.Instance;
 
     // The store may keep a value after the request is gone.
-    private static Value Taken(RespRequest request, int index, DateTimeOffset? expires = null) => new(request.Take(index), null, expires);
+    private static Value Taken(Words request, int index, DateTimeOffset? expires = null) => new(request.Take(index), null, expires);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reply> GetAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> GetAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return request[1].Length == 0 ? Reply.Null.Instance : Errors.BadKey;
         }
 
-        var (value, problem) = await store.GetAsync(session, key, request.HasReplyRoom);
+        var (value, problem) = await keys.GetAsync(key, request.HasReplyRoom);
         return problem ?? Shown(value);
     }
 
-    private async ValueTask<Reply> LengthAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> LengthAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (value, problem) = await store.GetAsync(session, key);
+        var (value, problem) = await keys.GetAsync(key);
         return problem ?? new Reply.Integer(value?.Bytes.Length ?? 0);
     }
 
-    private async ValueTask<Reply> RangeAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> RangeAsync(IKeys keys, Words request)
     {
         if (!request.TryInteger(2, out var first) || !request.TryInteger(3, out var last))
         {
@@ -96,7 +93,7 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
             return Errors.BadKey;
         }
 
-        var (value, problem) = await store.GetAsync(session, key);
+        var (value, problem) = await keys.GetAsync(key);
         if (problem is not null)
         {
             return problem;
@@ -114,68 +111,70 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
         return new Reply.Bulk(first > last ? default : bytes[(int)first..((int)last + 1)]);
     }
 
-    private ValueTask<Reply> GetManyAsync(RespSession session, RespRequest request) =>
-        new OrderedReads(request.Count - 1, i => GetOneAsync(session, request, i + 1)).ReplyAsync();
+    private static ValueTask<Reply> GetManyAsync(IKeys keys, Words request) =>
+        new OrderedReads(request.Count - 1, async i =>
+            await GetOneAsync(keys, request, i + 1) is var reply && reply == Errors.WrongType ? Reply.Null.Instance : reply
+        ).ReplyAsync();
 
-    private async ValueTask<Reply> GetOneAsync(RespSession session, RespRequest request, int index)
+    private static async ValueTask<Reply> GetOneAsync(IKeys keys, Words request, int index)
     {
         if (!request.TryKey(index, out var key))
         {
             return Reply.Null.Instance;
         }
 
-        var (value, problem) = await store.GetAsync(session, key);
+        var (value, problem) = await keys.GetAsync(key);
         return problem ?? Shown(value);
     }
 
-    private async ValueTask<Reply> SetIfAbsentAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> SetIfAbsentAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Swap(Taken(request, 2)), new Precondition.Absent());
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Swap(Taken(request, 2)), new Precondition.Absent());
         return problem ?? Reply.Of(result is not null);
     }
 
-    private async ValueTask<Reply> SetExpiringAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> SetExpiringAsync(IKeys keys, Words request)
     {
-        if (Expiry.MomentOfSetEx(request, store.Now, out var problem) is not { } moment)
+        if (Expiry.MomentOfSetEx(request, keys.Now, out var problem) is not { } moment)
         {
             return problem!;
         }
 
-        return request.TryKey(1, out var key) ? await store.SetAsync(session, key, Taken(request, 3, moment)) ?? Reply.Ok : Errors.BadKey;
+        return request.TryKey(1, out var key) ? await keys.SetAsync(key, Taken(request, 3, moment)) ?? Reply.Ok : Errors.BadKey;
     }
 
-    private async ValueTask<Reply> SwapAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> SwapAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Swap(Taken(request, 2)));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Swap(Taken(request, 2)));
         return problem ?? Shown(result!.Value);
     }
 
-    private async ValueTask<Reply> TakeAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> TakeAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Swap(null));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Swap(null));
         return problem ?? Shown(result!.Value);
     }
 
-    private async ValueTask<Reply> GetAndExpireAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> GetAndExpireAsync(IKeys keys, Words request)
     {
         if (request.Count == 2)
         {
-            return await GetAsync(session, request);
+            return await GetAsync(keys, request);
         }
 
         var isMoment = request.Count == 4 && Expiry.IsWord(request, 2);
@@ -190,28 +189,28 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
         }
 
         var wrong = default(Reply);
-        var moment = isMoment ? Expiry.Moment(request, 2, store.Now, "getex", out wrong) : null;
+        var moment = isMoment ? Expiry.Moment(request, 2, keys.Now, "getex", out wrong) : null;
         if (wrong is not null)
         {
-            return await GetAsync(session, request) is var found and not Reply.Bulk ? found : wrong;
+            return await GetAsync(keys, request) is var found and not Reply.Bulk ? found : wrong;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Expire(moment));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Expire(moment));
         return problem ?? Shown(result!.Value);
     }
 
-    private async ValueTask<Reply> AppendAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> AppendAsync(IKeys keys, Words request)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Append(request[2].ToArray()));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Append(request[2].ToArray()));
         return problem ?? new Reply.Integer(result!.Length);
     }
 
-    private async ValueTask<Reply> OverwriteAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> OverwriteAsync(IKeys keys, Words request)
     {
         if (!request.TryInteger(2, out var offset))
         {
@@ -228,20 +227,19 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
             return Errors.BadKey;
         }
 
-        if (request[3].Length > 0 && offset > valueBytesMax - request[3].Length)
+        if (request[3].Length > 0 && offset > keys.ValueBytesMax - request[3].Length)
         {
             return Errors.TooLong;
         }
 
-        var (result, problem) = await store.UpdateAsync(
-            session,
+        var (result, problem) = await keys.UpdateAsync(
             key,
             new Update.Overwrite((int)Math.Min(offset, int.MaxValue), request[3].ToArray())
         );
         return problem ?? new Reply.Integer(result!.Length);
     }
 
-    private async ValueTask<Reply> SetManyAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> SetManyAsync(IKeys keys, Words request)
     {
         if (request.Count % 2 == 0)
         {
@@ -261,13 +259,13 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
         }
 
         var writes = values.ToArray();
-        return StoreCalls.ProblemOf(
-            await StoreCalls.EachAsync(writes.Length, async i => await store.SetAsync(session, writes[i].Key, writes[i].Value) ?? Reply.Ok)
+        return Errors.OfSeveral(
+            await keys.EachAsync(writes.Length, async i => await keys.SetAsync(writes[i].Key, writes[i].Value) ?? Reply.Ok)
         ) ?? Reply.Ok;
     }
 
     // Not atomic: another client may write one of the keys between the reads and the writes.
-    private async ValueTask<Reply> SetManyIfAbsentAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> SetManyIfAbsentAsync(IKeys keys, Words request)
     {
         if (request.Count % 2 == 0)
         {
@@ -276,28 +274,28 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
 
         for (var index = 1; index < request.Count; index += 2)
         {
-            if (await GetOneAsync(session, request, index) is var found and not Reply.Null)
+            if (await GetOneAsync(keys, request, index) is var found and not Reply.Null)
             {
-                return found is Reply.Error ? found : Reply.Zero;
+                return found is Reply.Error && found != Errors.WrongType ? found : Reply.Zero;
             }
         }
 
-        return await SetManyAsync(session, request) is Reply.Error problem ? problem : Reply.One;
+        return await SetManyAsync(keys, request) is Reply.Error problem ? problem : Reply.One;
     }
 
-    private async ValueTask<Reply> AddAsync(RespSession session, RespRequest request, long amount)
+    private static async ValueTask<Reply> AddAsync(IKeys keys, Words request, long amount)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.Add(amount));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.Add(amount));
         return problem
             ?? (Arguments.TryInteger(result!.Value!.Value.Bytes.Span, out var sum) ? new Reply.Integer(sum) : Errors.NotAnInteger);
     }
 
-    private async ValueTask<Reply> AddFractionAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> AddFractionAsync(IKeys keys, Words request)
     {
         if (!request.TryFraction(2, out var amount))
         {
@@ -309,7 +307,7 @@ internal sealed class StringCommands(StoreCalls store, int valueBytesMax)
             return Errors.BadKey;
         }
 
-        var (result, problem) = await store.UpdateAsync(session, key, new Update.AddFraction(amount));
+        var (result, problem) = await keys.UpdateAsync(key, new Update.AddFraction(amount));
         return problem ?? Shown(result!.Value);
     }
 }

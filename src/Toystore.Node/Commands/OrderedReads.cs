@@ -1,4 +1,4 @@
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Commands;
 
 /// <summary>
 /// Reads many values in parallel, and returns them in order. The memory for values that were read and not yet returned is bounded: first by

@@ -1,4 +1,4 @@
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Commands;
 
 /// <summary>
 /// Times of expiry in arguments. The words EX, PX, EXAT and PXAT give them in seconds or milliseconds, from now or since 1970.
@@ -28,13 +28,13 @@ internal static class Expiry
     }
 
     /// <summary>True if an argument is EX, PX, EXAT or PXAT.</summary>
-    public static bool IsWord(RespRequest request, int index) =>
+    public static bool IsWord(Words request, int index) =>
         request.Is(index, "EX"u8) || request.Is(index, "PX"u8) || request.Is(index, "EXAT"u8) || request.Is(index, "PXAT"u8);
 
     /// <summary>
     /// Reads the moment that such a word gives with the number after it. If no value can expire then, returns null and the problem.
     /// </summary>
-    public static DateTimeOffset? Moment(RespRequest request, int word, DateTimeOffset now, string command, out Reply? problem)
+    public static DateTimeOffset? Moment(Words request, int word, DateTimeOffset now, string command, out Reply? problem)
     {
         var isSeconds = request.Is(word, "EX"u8) || request.Is(word, "EXAT"u8);
         var isFromNow = request.Is(word, "EX"u8) || request.Is(word, "PX"u8);
@@ -42,14 +42,14 @@ internal static class Expiry
     }
 
     /// <summary>Reads the moment of a <c>SETEX</c> or <c>PSETEX</c>. If no value can expire then, returns null and the problem.</summary>
-    public static DateTimeOffset? MomentOfSetEx(RespRequest request, DateTimeOffset now, out Reply? problem)
+    public static DateTimeOffset? MomentOfSetEx(Words request, DateTimeOffset now, out Reply? problem)
     {
         var isSeconds = request.Is(0, "SETEX"u8);
         return Moment(request, 2, isSeconds, isFromNow: true, now, isSeconds ? "setex" : "psetex", out problem);
     }
 
     private static DateTimeOffset? Moment(
-        RespRequest request,
+        Words request,
         int number,
         bool isSeconds,
         bool isFromNow,

@@ -1,0 +1,48 @@
+using Toystore.Core;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Publishing;
+
+namespace Toystore.Node;
+
+/// <summary>The parts that run commands on collections, transactions and scripts, wired together.</summary>
+internal sealed class CollectionParts
+{
+    public CollectionParts(NodeBasis basis, CopyParts copies, RequestParts requests, Publisher publisher)
+    {
+        var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
+        Cache = new CollectionCache(seams.CollectionCacheBytes);
+        Local = new LocalElements(seams.Store, copies.Replica);
+        Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, () => Commands!);
+        var rounds = new RoundParts(
+            new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local)),
+            new Committer(parts, coordinator),
+            Cache,
+            coordinator.Locks,
+            copies.Floors,
+            new KeyspaceLimits((int)basis.Limits.ValueBytesMax, Runtime.MemoryShares.OfProcess.Collections),
+            basis.Random,
+            seams.Time
+        );
+        Runner = new JobRunner(parts, coordinator, rounds, Tidier.Note, message =>
+            _ = publisher.PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text).AsTask()
+        );
+        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Runner));
+        copies.Replica.CollectionChanged = key => (ElementKeys.Has(key.Span) ? Cache.NoteArrival : (Action<Key>)Tidier.Note)(key);
+    }
+
+    /// <summary>The collections in this node's memory.</summary>
+    public CollectionCache Cache { get; }
+
+    /// <summary>This node's records of elements.</summary>
+    public LocalElements Local { get; }
+
+    public CollectionTidier Tidier { get; }
+
+    /// <summary>Runs the jobs that are sent to this node.</summary>
+    public JobRunner Runner { get; }
+
+    /// <summary>Runs the commands of this node's clients.</summary>
+    public CommandRouter Commands { get; }
+}

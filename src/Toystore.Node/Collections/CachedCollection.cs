@@ -1,0 +1,106 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Commands;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// A collection in the memory of the node that runs its commands, and what says whether that is still the stored one. Only the round of
+/// its slot, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
+/// </summary>
+/// <param name="key">The key of the collection.</param>
+/// <param name="generations">The generations whose elements it has.</param>
+/// <param name="collection">The elements.</param>
+/// <param name="since">The number of the topology in which the slot last changed. Records may have been dropped under a later one.</param>
+internal sealed class CachedCollection(Key key, ulong[] generations, Collection collection, ulong since)
+{
+    private const int ArrivalsMax = 4096; // reading more records one by one takes longer than a request waits
+    private const int BytesOfEntry = 700;
+
+    private readonly Lock _lock = new(); // guards the arrivals
+    private HashSet<Key>? _arrivals;
+    private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
+
+    /// <summary>The key of the collection.</summary>
+    public Key Key => key;
+
+    /// <summary>The generations whose elements it has.</summary>
+    public ulong[] Generations => generations;
+
+    /// <summary>The elements.</summary>
+    public Collection Collection => collection;
+
+    /// <summary>The records of the elements.</summary>
+    public ElementRecords Records { get; } = new(key);
+
+    /// <summary>An estimate of the memory that all of it takes, in bytes.</summary>
+    public long Memory => BytesOfEntry + (2 * key.Length) + collection.Memory;
+
+    /// <summary>The sum of the stamps of the stored elements.</summary>
+    public ulong Digest { get; private set; }
+
+    /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
+    public ulong? WholeUnder { get; set; }
+
+    /// <summary>The reading up to which elements may still arrive that no head accounts for (<see cref="CollectionHead.AwaitsUntil"/>).</summary>
+    public HybridTime AwaitsUntil { get; set; }
+
+    /// <summary>True for a collection that a command has made, until it is stored and in the cache.</summary>
+    public bool IsNew { get; set; }
+
+    /// <summary>True once this node's records have been read.</summary>
+    public bool IsLoaded { get; set; }
+
+    /// <summary>The last work of bringing the elements up to date. It may take longer than the round that began it.</summary>
+    public Task Loading { get; set; } = Task.CompletedTask;
+
+    /// <summary>True if records have arrived that have not been read.</summary>
+    public bool HasArrivals => Volatile.Read(ref _arrivals) is not null;
+
+    /// <summary>True if this is of use for a head, in a slot that last changed in this topology.</summary>
+    public bool Suits(CollectionHead head, ulong slotSince) =>
+        since == slotSince && head.Type == collection.Type && head.Generations.AsSpan().SequenceEqual(generations);
+
+    /// <summary>Notes that the record of an element was written by somebody else. Returns false if there are too many to read them.</summary>
+    public bool NoteArrival(Key record)
+    {
+        lock (_lock)
+        {
+            (_arrivals ??= []).Add(record);
+            return _arrivals.Count <= ArrivalsMax || !Loading.IsCompleted;
+        }
+    }
+
+    /// <summary>Returns the records that have arrived, and forgets them.</summary>
+    public List<Key> TakeArrivals()
+    {
+        lock (_lock)
+        {
+            (var arrivals, _arrivals) = (_arrivals, null);
+            return [.. arrivals ?? []];
+        }
+    }
+
+    /// <summary>Takes in what a record holds.</summary>
+    public void Take(Key record, Container container)
+    {
+        var before = Records.TryGetName(record, out var name) ? collection.Find(name) : _hashed?.GetValueOrDefault(record);
+        var after = Records.Read(record, container, generations);
+        collection.Replace(before, after);
+        NoteStored(record, before, after);
+    }
+
+    /// <summary>Notes that a record has another element, or none, which the collection has already.</summary>
+    public void NoteStored(Key record, Element? before, Element? after)
+    {
+        Digest += (after?.Stamp ?? 0) - (before?.Stamp ?? 0);
+        if (after is null)
+        {
+            _hashed?.Remove(record);
+        }
+        else if (ElementRecords.IsHashed(after))
+        {
+            (_hashed ??= [])[record] = after;
+        }
+    }
+}

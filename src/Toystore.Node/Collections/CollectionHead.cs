@@ -1,0 +1,130 @@
+using System.Buffers;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Versions;
+using Toystore.Node.Commands;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// The record under the key of a collection (docs/protocols/collections.md). Every write of the collection writes it anew, so a quorum
+/// read of this one record says whether an owner has all elements, and a write on the other side of a partition outlasts a delete.
+/// </summary>
+/// <param name="Type">The type of the collection.</param>
+/// <param name="Generations">The random numbers of the creations whose elements show, ascending. Several, if it was created twice at once.</param>
+internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
+{
+    private const byte Format = 1;
+
+    /// <summary>The sum of the stamps of all elements; null if the writer may not have known them all.</summary>
+    public ulong? Digest { get; init; }
+
+    /// <summary>The reading that the floor has to reach before no more elements of earlier writes can arrive; 0 if none are awaited.</summary>
+    public HybridTime AwaitsUntil { get; init; }
+
+    /// <summary>The expiry, which the version of the record carries; null for never.</summary>
+    public UnixTime? ExpiresAt { get; init; }
+
+    /// <summary>The time of the last change of the expiry, which decides between concurrent heads; 0 if it was never set.</summary>
+    public UnixTime ExpirySetAt { get; init; }
+
+    /// <summary>
+    /// Returns the head that the versions of a record make together; null if there is none, or if a string was written later. The last
+    /// write decides the type. The result has expired only if all generations have.
+    /// </summary>
+    public static CollectionHead? Of(Container container, UnixTime now)
+    {
+        if (container.Siblings is [var only])
+        {
+            return Read(only);
+        }
+
+        var heads = new List<CollectionHead>();
+        foreach (var sibling in container.Siblings)
+        {
+            if (sibling.Kind == ValueKind.Bytes)
+            {
+                heads.Clear();
+            }
+            else if (Read(sibling) is { } head)
+            {
+                heads.Add(head);
+            }
+        }
+
+        var living = heads.FindAll(head => head.Generations.Any(generation => LastExpiryOf(heads, generation).IsAlive(now)));
+        return living.Count == 0 ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, living[^1].Type, now);
+    }
+
+    /// <summary>Reads a version of a record; null if it is no head.</summary>
+    public static CollectionHead? Read(Sibling version)
+    {
+        if (version.Kind != ValueKind.Collection)
+        {
+            return null;
+        }
+
+        var from = new ByteReader(version.Value);
+        from.Require(from.U8() == Format);
+        var (type, hasDigest, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.Bool(), from.U64());
+        var (awaitsUntil, expirySetAt) = (new HybridTime(from.Number()), new UnixTime((long)from.Number()));
+        var generations = new ulong[from.Count(sizeof(ulong))];
+        for (var index = 0; index < generations.Length; index++)
+        {
+            generations[index] = from.U64();
+        }
+
+        Invariant.Require(from.IsWhole && generations.Length > 0, "a head whose checksum holds can be read");
+        return new CollectionHead(type, generations)
+        {
+            Digest = hasDigest ? digest : null,
+            AwaitsUntil = awaitsUntil,
+            ExpiresAt = version.ExpiresAt,
+            ExpirySetAt = expirySetAt,
+        };
+    }
+
+    /// <summary>True if the collection has not expired.</summary>
+    public bool IsAlive(UnixTime now) => !(ExpiresAt <= now);
+
+    /// <summary>Returns the value to store.</summary>
+    public Value ToValue()
+    {
+        var bytes = new ArrayBufferWriter<byte>(40 + (Generations.Length * sizeof(ulong)));
+        var to = new ByteWriter(bytes);
+        to.U8(Format);
+        to.U8((byte)Type);
+        to.Bool(Digest is not null);
+        to.U64(Digest ?? 0);
+        to.Number(AwaitsUntil.Value);
+        to.Number((ulong)ExpirySetAt.Milliseconds);
+        to.Count(Generations.Length);
+        foreach (var generation in Generations)
+        {
+            to.U64(generation);
+        }
+
+        return new Value(bytes.WrittenMemory, null, ExpiresAt?.ToDateTimeOffset());
+    }
+
+    // Of equal times the last write counts.
+    private static CollectionHead LastExpiryOf(List<CollectionHead> heads, ulong generation) =>
+        heads.Where(head => head.Generations.Contains(generation)).OrderBy(static head => head.ExpirySetAt).Last();
+
+    private static CollectionHead Merged(List<CollectionHead> heads, KeyType type, UnixTime now)
+    {
+        var generations = heads
+            .Where(head => head.Type == type)
+            .SelectMany(static head => head.Generations)
+            .Where(generation => LastExpiryOf(heads, generation).IsAlive(now))
+            .Distinct()
+            .Order()
+            .ToArray();
+        return generations.Select(generation => LastExpiryOf(heads, generation)).MaxBy(static head => head.ExpirySetAt)! with
+        {
+            Generations = generations,
+            Digest = null,
+            AwaitsUntil = heads.Max(static head => head.AwaitsUntil),
+        };
+    }
+}

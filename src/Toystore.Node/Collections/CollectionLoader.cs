@@ -1,0 +1,167 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// Brings a collection in memory up to date with its head. This node's own records are enough if their stamps add up to the head's digest,
+/// as they nearly always do. Otherwise the other owners list theirs, and those that differ are read with a quorum, which repairs them.
+/// </summary>
+internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local)
+{
+    private const int ReadsAtOnce = 128;
+
+    private Deadline Soon => Deadline.After(parts.Limits.Timeout, parts.Time);
+
+    /// <summary>
+    /// Loads what is missing. Afterwards <see cref="CachedCollection.WholeUnder"/> says whether that was all. Never throws.
+    /// </summary>
+    /// <param name="cluster">The topology.</param>
+    /// <param name="cached">The collection.</param>
+    /// <param name="head">The head.</param>
+    /// <param name="record">The digest of the head's record.</param>
+    /// <param name="hasQuorum">True if a strict quorum has given the head, so that other owners can be asked.</param>
+    public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, ulong record, bool hasQuorum)
+    {
+        var isWhole = cached.IsLoaded && (cached.WholeUnder == record || head.Digest == cached.Digest);
+        cached.WholeUnder = null;
+        try
+        {
+            if (!cached.IsLoaded)
+            {
+                await ReadOwnAsync(cluster, cached);
+                isWhole = head.Digest == cached.Digest;
+            }
+
+            var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
+            if (!await ReadAsync(cluster, cached, cached.TakeArrivals(), needed))
+            {
+                return;
+            }
+
+            if (isWhole || head.Digest == cached.Digest || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
+            {
+                cached.WholeUnder = record;
+            }
+        }
+        catch (Exception problem) when (problem is StoreException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The collection is not known to be whole, and the next command tries again.
+        }
+    }
+
+    private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)
+    {
+        for (byte[]? from = []; from is not null && cluster.Owns(Slot.Of(cached.Key)); )
+        {
+            (var keys, from) = await local.KeysAsync(cached.Records.Prefix, from);
+            foreach (var held in await local.ReadAsync(keys, wantsValues: true))
+            {
+                cached.Take(held.Key, held.Container);
+            }
+        }
+
+        cached.IsLoaded = true;
+    }
+
+    // Returns false if a read has failed. The records that are left count as arrivals then.
+    private async Task<bool> ReadAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int needed)
+    {
+        var isRead = true;
+        foreach (var some in records.Chunk(ReadsAtOnce))
+        {
+            var reads = isRead
+                ? Array.ConvertAll(some, key =>
+                    coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()
+                )
+                : null;
+            for (var index = 0; index < some.Length; index++)
+            {
+                if (reads is not null && await reads[index] is { Container: { } container })
+                {
+                    cached.Take(some[index], container);
+                }
+                else
+                {
+                    isRead = false;
+                    cached.NoteArrival(some[index]);
+                }
+            }
+        }
+
+        return isRead;
+    }
+
+    // Returns true if so many owners have listed all their elements. All that can be reached are asked, since they may have more.
+    private async Task<bool> CompareAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
+    {
+        var slot = Slot.Of(cached.Key);
+        var others = cluster
+            .Ring.Owners(slot)
+            .ToArray()
+            .Where(owner => owner != cluster.Self && cluster.IsMember(owner) && parts.Peers.Health(owner).IsCountedOn)
+            .ToList();
+        var knowing = cluster.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false ? 1 : 0;
+        for (byte[]? from = []; from is not null; )
+        {
+            var request = new PeerRequest.ScanElements(cached.Key, from);
+            var asked = others.ConvertAll(owner =>
+                (
+                    owner,
+                    parts
+                        .Peers.CallAsync(owner, cluster.EpochOf(slot, ClusterLevel.OfCollections), request, Soon, CancellationToken.None)
+                        .AsTask()
+                )
+            );
+            var own = await local.PageAsync(request);
+            List<PeerReply.Keys> pages = [];
+            foreach (var (owner, reply) in asked)
+            {
+                if (await reply is PeerReply.Keys page)
+                {
+                    pages.Add(page);
+                }
+                else
+                {
+                    others.Remove(owner);
+                }
+            }
+
+            var answers = pages.Count + knowing;
+            pages.Add(own);
+            var end = pages.Min(static page => page.Covered?.Key);
+            if (answers < needed || !await MergeAsync(cluster, cached, Differing(pages, end), answers, needed))
+            {
+                return false;
+            }
+
+            from = end is { } last ? KeyGroups.After(last) : null;
+        }
+
+        // Writes that were done without these owners may have more elements than have come so far.
+        cached.AwaitsUntil = head.Digest == cached.Digest ? cached.AwaitsUntil : parts.Replica.Clock;
+        return true;
+    }
+
+    // An owner whose record is damaged has listed it, but gives no answer about it.
+    private async Task<bool> MergeAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int answers, int needed) =>
+        await ReadAsync(cluster, cached, records, answers)
+        || (answers > needed && await ReadAsync(cluster, cached, cached.TakeArrivals(), needed));
+
+    private static List<Key> Differing(List<PeerReply.Keys> pages, Key? end) =>
+        [
+            .. pages
+                .SelectMany(static page => page.Page)
+                .Where(held => end is not { } last || held.Key.CompareTo(last) <= 0)
+                .GroupBy(static held => held.Key)
+                .Where(copies =>
+                    copies.Count() < pages.Count
+                    || copies.Any(held => held.Unknowing || held.Container.Digest != copies.First().Container.Digest)
+                )
+                .Select(static copies => copies.Key),
+        ];
+}

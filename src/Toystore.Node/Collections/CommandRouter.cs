@@ -1,0 +1,191 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Commands;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// Runs commands and transactions for this node's clients, wherever their keys are. A command with keys in several slots runs where it
+/// writes, on copies of the others; one that writes in several slots does so step by step.
+/// </summary>
+internal sealed class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs) : ICommandRunner
+{
+    private const int FetchesAtOnce = 64;
+    private const int TriesMax = 8; // of a command that finds more keys whenever it runs
+
+    /// <inheritdoc/>
+    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+
+    /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
+    public async ValueTask<Reply> RunAsync(Job job)
+    {
+        if (Problem() is { } problem)
+        {
+            return problem;
+        }
+
+        if (!router.TryEnter())
+        {
+            return Errors.Of(new ReadOutcome.Overloaded(TimeSpan.Zero));
+        }
+
+        try
+        {
+            (job.IsWrite ? parts.Counters.CountWrite : (Action)parts.Counters.CountRead)();
+            var began = parts.Time.GetTimestamp();
+            var reply = await RouteAsync(job);
+            parts.Foreground.Observe(began);
+            return reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+        finally
+        {
+            router.Leave();
+        }
+    }
+
+    /// <summary>
+    /// Runs a command that may wait (<see cref="StoreCommand.WaitsFor"/>), again whenever one of its keys has changed, until it has a reply
+    /// or its time is up. <paramref name="ended"/> completes if the client has left, or has to be answered now.
+    /// </summary>
+    public async ValueTask<Reply> WaitAsync(Words request, Task ended)
+    {
+        var command = Job.CommandOf(request);
+        TimeSpan? timeout;
+        try
+        {
+            timeout = command.WaitsFor?.Invoke(request);
+            request = timeout is not null && command.BeforeWaitingAsync is { } prepare ? await prepare(this, request) : request;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+
+        var job = new Job([request.Kept()]);
+        var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
+        var changes = new Dictionary<Key, Task<long>>();
+        while (true)
+        {
+            if (await RunAsync(job) is var reply && (timeout is null || reply is not (Reply.Null or Reply.NullArray)))
+            {
+                return reply;
+            }
+
+            if (!await UntilChangeAsync(job.Keys(), changes, deadline, ended))
+            {
+                return Reply.NullArray.Instance;
+            }
+        }
+    }
+
+    private Reply.Error? Problem() =>
+        parts.Cluster.Now.Topology.Level.Number is < ClusterLevel.OfCollections and var level
+            ? new Reply.Error(
+                $"ERR The cluster is at level {level}, and has collections, transactions and scripts from level {ClusterLevel.OfCollections} on: finish its upgrade with `toystore cluster upgrade --finish`."
+            )
+        : parts.IsInDoubt() ? new Reply.Error($"CLUSTERDOWN {Router.InDoubt}")
+        : null;
+
+    private async ValueTask<Reply> RouteAsync(Job job)
+    {
+        var keys = job.Keys();
+        var slot = keys.Count > 0 ? Slot.Of(keys[0]) : default;
+        if (!keys.TrueForAll(key => Slot.Of(key) == slot))
+        {
+            if (job.IsOfOneSlot)
+            {
+                return Errors.CrossSlot;
+            }
+
+            var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+            if (command.AcrossSlotsAsync is { } run)
+            {
+                return await run(this, request);
+            }
+
+            slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
+        }
+
+        var foreign = keys.FindAll(key => Slot.Of(key) != slot);
+        for (var tries = 0; tries < TriesMax; tries++)
+        {
+            job = foreign.Count > 0 ? job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign)] } : job;
+            var reply = await jobs.RunAsync(slot, job);
+            if (reply is not Reply.Needs(var needed))
+            {
+                return reply;
+            }
+
+            if (!job.IsOfOneSlot)
+            {
+                foreign = [.. needed];
+            }
+            else if (keys.Count == 0)
+            {
+                (keys, slot) = ([needed[0]], Slot.Of(needed[0])); // a script that names no key runs where its first one is
+            }
+            else
+            {
+                return Errors.CrossSlot;
+            }
+        }
+
+        return new Reply.Error("TRYAGAIN The keys that the command reads have changed again and again; nothing was done.");
+    }
+
+    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys)
+    {
+        var dumps = new List<(Key, Reply)>();
+        foreach (var some in keys.Distinct().Chunk(FetchesAtOnce))
+        {
+            var replies = await Task.WhenAll(
+                some.Select(key => jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()])))
+            );
+            dumps.AddRange(
+                replies.FirstOrDefault(static reply => reply is Reply.Error) is { } problem
+                    ? throw new CommandException(problem)
+                    : some.Zip(replies)
+            );
+        }
+
+        return dumps;
+    }
+
+    // `changes` has a wait for each key, which ends with the key's version. The first one ends at once, since no version is known.
+    private async ValueTask<bool> UntilChangeAsync(List<Key> keys, Dictionary<Key, Task<long>> changes, Deadline? deadline, Task ended)
+    {
+        var isOver = () => ended.IsCompleted || deadline?.HasPassed(parts.Time) == true;
+        foreach (var key in keys)
+        {
+            changes[key] = !changes.TryGetValue(key, out var change) ? AwaitAsync(key, null) : change;
+        }
+
+        var any = Task.WhenAny([ended, .. changes.Values]);
+        await (deadline is { } until ? Alarm.EndsBeforeAsync(any, until, parts.Wheel).AsTask() : (Task)any);
+        foreach (var (key, change) in changes.Where(static each => each.Value.IsCompleted).ToList())
+        {
+            changes[key] = AwaitAsync(key, await change);
+        }
+
+        return !isOver();
+
+        // Ends after a second or so in any case. Running the command once more then costs as much as asking again would.
+        async Task<long> AwaitAsync(Key key, long? known)
+        {
+            var request = Words.Of(NodeCommands.Await, key, known is { } version ? version : "none");
+            if (await jobs.RunBesideAsync(Slot.Of(key), new Job([request.Kept()])) is Reply.Integer(var found))
+            {
+                return found;
+            }
+
+            await Task.Delay(parts.Limits.Timeout / 10, parts.Time);
+            return known ?? 0;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// Brings jobs to the node that runs them: the first owner of their slot that does not refuse connections, as for steps on strings. The
+/// jobs of a slot keep their order, since only one batch of them is under way at a time. Jobs that are no steps pass over an owner that is
+/// merely silent, and go to a stand-in if no owner can be reached.
+/// </summary>
+internal sealed class JobRouter
+{
+    private const int BatchBytesMax = 4 << 20;
+    private static readonly TimeSpan LoadingMax = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(2);
+
+    private static readonly Reply Late = new Reply.Error("TRYAGAIN Other commands of the slot were before this one, and its time was up.");
+    private static readonly Reply Busy = new Reply.Error("TRYAGAIN The key is still being read from the disk, or its owners are changing.");
+
+    private readonly CoordinationParts _parts;
+    private readonly JobRunner _runner;
+    private readonly SlotQueues<(Job Job, Deadline Deadline), Reply> _queues;
+
+    public JobRouter(CoordinationParts parts, JobRunner runner) => (_parts, _runner, _queues) = (parts, runner, new(SendAsync));
+
+    // A job is a read and then a write.
+    private TimeSpan Timeout => 2 * _parts.Limits.Timeout;
+
+    /// <summary>Runs a job after those that were given before for its slot.</summary>
+    public Task<Reply> RunAsync(Slot slot, Job job) => _queues.RunAsync(slot, (job, Deadline.After(Timeout, _parts.Time)));
+
+    /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
+    public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
+        (await SendAsync(slot, [(job, Deadline.After(Timeout, _parts.Time))]))[0];
+
+    private static long BytesOf(Job job) => job.Bytes + job.Foreign.Sum(static foreign => JobCodec.SizeBound(foreign.Dump));
+
+    private static Reply[] Each(IReadOnlyList<Job> jobs, Func<Job, Reply> reply) => [.. jobs.Select(reply)];
+
+    private async ValueTask<Reply[]> SendAsync(Slot slot, List<(Job Job, Deadline Deadline)> waiting)
+    {
+        var replies = new Reply[waiting.Count];
+        var (done, patience) = (0, Deadline.After(LoadingMax, _parts.Time));
+        for (; done < replies.Length && waiting[done].Deadline.HasPassed(_parts.Time); done++)
+        {
+            replies[done] = Late;
+        }
+
+        while (done < replies.Length)
+        {
+            var (jobs, bytes) = (new List<Job>(), 0L);
+            for (
+                ;
+                done + jobs.Count < replies.Length && (jobs.Count == 0 || bytes + BytesOf(waiting[done + jobs.Count].Job) < BatchBytesMax);
+
+            )
+            {
+                jobs.Add(waiting[done + jobs.Count].Job);
+                bytes += BytesOf(jobs[^1]);
+            }
+
+            var some =
+                bytes > JobCodec.BytesMax
+                    ?
+                    [
+                        new Reply.Error(
+                            $"ERR A command or a transaction has at most {JobCodec.BytesMax >> 20} MiB, with the keys of other slots that it reads."
+                        ),
+                    ]
+                : patience.HasPassed(_parts.Time) ? Each(jobs, static _ => Busy)
+                : await SendAsync(slot, jobs, Deadline.After(_parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * bytes), _parts.Time));
+            foreach (var reply in some)
+            {
+                replies[done++] = reply;
+            }
+
+            if (some.Count == 0)
+            {
+                await Task.Delay(BetweenTries, _parts.Time);
+            }
+        }
+
+        return replies;
+    }
+
+    // Returns the replies of the first jobs. The others have not run.
+    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot slot, List<Job> jobs, Deadline deadline)
+    {
+        var cluster = _parts.Cluster.Now;
+        var (isToDeputy, problem) = (false, "CLUSTERDOWN No owner of the key can be reached; nothing was done.");
+        foreach (var (node, isOwner) in Candidates(cluster, slot))
+        {
+            var state = node == cluster.Self ? PeerState.Up : _parts.Peers.Health(node).State;
+            if (state == PeerState.Suspect && !jobs[0].IsStep)
+            {
+                (isToDeputy, jobs) = (true, [.. jobs.TakeWhile(static job => !job.IsStep)]);
+                continue;
+            }
+
+            var batch = new JobBatch(jobs, isToDeputy || !isOwner);
+            var (replies, refusal, mayBeAlive) =
+                node == cluster.Self
+                    ? await RunHereAsync(cluster, slot, batch, deadline)
+                    : await CallAsync(cluster, slot, node, batch, deadline);
+            if (replies is not null)
+            {
+                return replies;
+            }
+
+            (isToDeputy, problem) = (isToDeputy || mayBeAlive, isOwner ? refusal : problem);
+            if (deadline.HasPassed(_parts.Time) || (isToDeputy && jobs.TrueForAll(static job => job.IsStep)))
+            {
+                break;
+            }
+        }
+
+        return Each(jobs, _ => new Reply.Error(problem));
+    }
+
+    private static IEnumerable<(NodeId Node, bool IsOwner)> Candidates(ClusterSnapshot cluster, Slot slot)
+    {
+        for (var position = 0; position < cluster.Ring.AllOwners(slot).Length; position++)
+        {
+            if (cluster.Ring.AllOwners(slot)[position] is var owner && cluster.IsMember(owner))
+            {
+                yield return (owner, position < cluster.Ring.Owners(slot).Length);
+            }
+        }
+
+        foreach (var standIn in StandIns(cluster, slot))
+        {
+            yield return (standIn, false);
+        }
+    }
+
+    private static List<NodeId> StandIns(ClusterSnapshot cluster, Slot slot) => [.. cluster.Ring.PreferenceList(slot).StandIns];
+
+    private async ValueTask<Attempt> RunHereAsync(ClusterSnapshot cluster, Slot slot, JobBatch batch, Deadline deadline) =>
+        await _runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline) is { } replies
+            ? new Attempt(replies)
+            : Unwritable(_parts.Store.Writable, _parts.Store.State.Problem);
+
+    private async ValueTask<Attempt> CallAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline)
+    {
+        var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch));
+        var reply = await _parts.Peers.CallAsync(
+            node,
+            cluster.EpochOf(slot, ClusterLevel.OfCollections),
+            request,
+            deadline,
+            CancellationToken.None
+        );
+        switch (reply)
+        {
+            case PeerReply.Ran(var bytes) when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Count:
+                return new Attempt(replies);
+            case PeerReply.StaleEpoch(var theirs):
+                return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await _parts.LearnAsync(newer, deadline) is not null
+                    ? new Attempt([])
+                    : new Attempt(null, $"CLUSTERDOWN {node} is at topology {theirs}; nothing was done.", MayBeAlive: true);
+            case PeerReply.Refused(var reason, var detail):
+                return Unwritable(reason, detail);
+            case PeerReply.Overloaded:
+                return new Attempt(null, $"TRYAGAIN {node} is overloaded; nothing was done.", MayBeAlive: true);
+            case PeerReply.Unreachable(var detail):
+                return new Attempt(null, $"CLUSTERDOWN {node}: {detail}", _parts.Peers.Health(node).State != PeerState.Refusing);
+            default:
+                var lost = $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
+                return batch.Jobs.Any(static job => job.IsWrite)
+                    ? new Attempt(Each(batch.Jobs, job => job.IsWrite ? Errors.MaybeDone(lost) : new Reply.Error($"TRYAGAIN {lost}")))
+                    : new Attempt(null, $"CLUSTERDOWN {lost}", MayBeAlive: true);
+        }
+    }
+
+    // A node whose store takes no writes decides nothing, so the next owner may.
+    private static Attempt Unwritable(Storage.StoreWrite reason, string? detail) =>
+        new(
+            null,
+            $"{(reason == Storage.StoreWrite.Full ? "OOM" : reason == Storage.StoreWrite.Overloaded ? "TRYAGAIN" : "READONLY")} {detail}"
+        );
+
+    // Without replies nothing was done, and the next node is asked. MayBeAlive: this one may be running steps for others.
+    private readonly record struct Attempt(IReadOnlyList<Reply>? Replies, string Refusal = "", bool MayBeAlive = false);
+}

@@ -1,0 +1,154 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>Runs the jobs that are sent to this node, those of one slot in rounds (<see cref="Round"/>), one round at a time.</summary>
+internal sealed class JobRunner
+{
+    private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // then the client's node looks whether the client is still there
+
+    private readonly CoordinationParts _coordination;
+    private readonly Coordinator _coordinator;
+    private readonly RoundParts _parts;
+    private readonly KeyWaiters _waiters = new();
+    private readonly SlotQueues<Request, IReadOnlyList<Reply>> _queues;
+
+    /// <param name="coordination">The parts that reach the owners.</param>
+    /// <param name="coordinator">The coordinator of this node.</param>
+    /// <param name="parts">The parts of rounds.</param>
+    /// <param name="unsettled">Told of a collection that keeps its head although it is empty.</param>
+    /// <param name="publish">Publishes a message of a script.</param>
+    public JobRunner(
+        CoordinationParts coordination,
+        Coordinator coordinator,
+        RoundParts parts,
+        Action<Key> unsettled,
+        Action<Change.Message> publish
+    )
+    {
+        (_coordination, _coordinator, _queues) = (coordination, coordinator, new(RunRoundAsync));
+        _parts = parts with
+        {
+            Committed = (plan, messages) =>
+            {
+                foreach (var (key, cached) in plan.Changed)
+                {
+                    Keep(key, cached);
+                    _waiters.Wake(key);
+                    if (cached is { Collection.Count: 0 })
+                    {
+                        unsettled(key);
+                    }
+                }
+
+                foreach (var message in messages)
+                {
+                    publish(message);
+                }
+            },
+        };
+    }
+
+    /// <summary>
+    /// Runs jobs, unless their deadline passes before. Returns the replies of the first ones; those after them have not run, and are to be
+    /// sent again. Null if nothing has run since this node's store takes no writes, and another owner's may.
+    /// </summary>
+    public async ValueTask<IReadOnlyList<Reply>?> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline)
+    {
+        if (
+            !_coordinator.CanStore(new Value(default))
+            && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1
+            && batch.Jobs.Any(static job => job.IsWrite)
+        )
+        {
+            return null;
+        }
+
+        return
+            batch.Jobs is [{ IsTransaction: false, Commands: [var request] }]
+            && NodeCommands.Awaits(request)
+            && request.TryKey(1, out var key)
+            ? await AwaitAsync(slot, key, request, new Request(batch, since, deadline))
+            : await _queues.RunAsync(slot, new Request(batch, since, deadline));
+    }
+
+    /// <summary>Answers a node that has sent jobs.</summary>
+    public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, ulong since, Deadline deadline) =>
+        JobCodec.DecodeJobs(request.Jobs) is not { } batch ? new PeerReply.Failed("the jobs cannot be read by this release")
+        : await RunAsync(request.Slot, batch, since, deadline) is { } replies ? new PeerReply.Ran(JobCodec.Encode(replies))
+        : new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
+
+    // Holds the reply back while the key has the version that the asking node knows. A wait takes nothing, so that an element is never
+    // popped for a client that has left.
+    private async ValueTask<IReadOnlyList<Reply>> AwaitAsync(Slot slot, Key key, Words words, Request request)
+    {
+        var waiter = _waiters.Enter(key);
+        try
+        {
+            var replies = await _queues.RunAsync(slot, request);
+            var until = Deadline.After(
+                TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_parts.Time).Ticks / 2)),
+                _parts.Time
+            );
+            return
+                replies is [Reply.Integer(var version)]
+                && words.TryInteger(2, out var known)
+                && known == version
+                && await Alarm.EndsBeforeAsync(waiter.Task, until, _coordination.Wheel)
+                ? await _queues.RunAsync(slot, request)
+                : replies;
+        }
+        finally
+        {
+            _waiters.Leave(key, waiter);
+        }
+    }
+
+    private async ValueTask<IReadOnlyList<Reply>[]> RunRoundAsync(Slot slot, List<Request> requests)
+    {
+        // A round has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
+        var (cluster, least) = (_coordination.Cluster.Now, _coordination.Limits.Timeout / 4);
+        var taken = requests.FindAll(request =>
+            request.Deadline.Remaining(_parts.Time) >= least && request.Since == cluster.Topology.SinceOf(slot)
+        );
+        var replies =
+            taken.Count == 0
+                ? []
+                : await new Round(_parts, cluster, slot, taken.MinBy(static request => request.Deadline.Timestamp)!.Deadline).RunAsync(
+                    taken.ConvertAll(static request => request.Batch)
+                );
+        return [.. requests.Select(request => taken.IndexOf(request) is >= 0 and var index ? replies[index] : [])];
+    }
+
+    private void Keep(Key key, CachedCollection? cached)
+    {
+        if (cached is null)
+        {
+            _parts.Cache.Remove(key);
+        }
+        else if (cached.IsNew)
+        {
+            cached.IsNew = false;
+            _parts.Cache.Add(cached);
+        }
+        else
+        {
+            _parts.Cache.NoteUse(cached);
+        }
+    }
+
+    // Since: the number of the topology in which the slot last changed, by which the sender has chosen this node.
+    private sealed class Request(JobBatch batch, ulong since, Deadline deadline)
+    {
+        public JobBatch Batch => batch;
+
+        public ulong Since => since;
+
+        public Deadline Deadline => deadline;
+    }
+}

@@ -1,0 +1,163 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Commands;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.</summary>
+internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator, CollectionCache cache, CollectionLoader loader)
+{
+    /// <summary>Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.</summary>
+    public async Task<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
+    {
+        if (await ReadAsync(cluster, key, deadline) is not var (record, certainty))
+        {
+            return null;
+        }
+
+        var moment = UnixTime.From(now);
+        if (CollectionHead.Of(record, moment) is not { } head)
+        {
+            cache.Remove(key);
+            var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
+            return new StoredKey(key, new KeyContent(value), record, certainty) { Version = VersionOf(record, value is not null, 0) };
+        }
+
+        var isAlive = head.IsAlive(moment);
+        if (
+            await LoadAsync(cluster, key, head, record.Digest, hasQuorum: isAlive && certainty == Certainty.Strict, deadline)
+            is not { } cached
+        )
+        {
+            return null;
+        }
+
+        var isWhole = cached.WholeUnder is not null;
+        var content = isAlive ? new KeyContent(null, cached.Collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        return new StoredKey(key, content, record, isAlive && !isWhole && certainty == Certainty.Strict ? Certainty.Alone : certainty)
+        {
+            Head = head,
+            Cached = cached,
+            Version = VersionOf(record, isAlive, cached.Digest),
+            IsUnsettled = isAlive && (head.Digest != cached.Digest || cached.Collection.Count == 0),
+        };
+    }
+
+    // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
+    // would hide that it was written and deleted in between. So a sweep counts as a change.
+    private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
+
+    private async ValueTask<(Container Record, Certainty Certainty)?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    {
+        var slot = Slot.Of(key);
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        for (
+            var certainty = coordinator.CanReadStrictly(cluster, slot) ? Certainty.Strict : Certainty.Sloppy;
+            certainty > Certainty.Alone;
+            certainty--
+        )
+        {
+            var isSloppy = certainty == Certainty.Sloppy;
+            var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+            var reading = await coordinator.Reader.ReadAsync(
+                cluster,
+                key,
+                isSloppy ? quorums.Reads : quorums.Strict.Reads,
+                isSloppy,
+                third,
+                CancellationToken.None
+            );
+            if (reading.Container is { } record)
+            {
+                return (record, isSloppy && reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads ? Certainty.Strict : certainty);
+            }
+
+            if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)
+            {
+                return null;
+            }
+        }
+
+        var own = OwnAsync(cluster, key);
+        return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) ? (await own, Certainty.Alone) : null;
+    }
+
+    private async Task<Container> OwnAsync(ClusterSnapshot cluster, Key key) =>
+        cluster.Owns(Slot.Of(key))
+            ? (await parts.Replica.ReadAsync(key, CancellationToken.None)).Container
+            : await parts.HintStore.ReadAsync(key, CancellationToken.None);
+
+    private async ValueTask<CachedCollection?> LoadAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        CollectionHead head,
+        ulong record,
+        bool hasQuorum,
+        Deadline deadline
+    )
+    {
+        var since = cluster.Topology.SinceOf(Slot.Of(key));
+        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        {
+            cache.Add(cached = new CachedCollection(key, head.Generations, new Collection(head.Type), since));
+        }
+
+        if (!await HasEndedAsync(cached.Loading, deadline))
+        {
+            return null;
+        }
+
+        if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || head.Digest == cached.Digest))
+        {
+            cached.WholeUnder = record;
+        }
+        else if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
+        {
+            return null;
+        }
+
+        cache.NoteUse(cached);
+        return cached;
+    }
+
+    private async ValueTask<bool> HasEndedAsync(Task loading, Deadline deadline) =>
+        loading.IsCompleted
+        || await Alarm.EndsBeforeAsync(loading, Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time), parts.Wheel);
+}
+
+/// <summary>An open key with what is stored of it.</summary>
+/// <param name="key">The key.</param>
+/// <param name="found">The content that commands find.</param>
+/// <param name="record">The record of the key, which a write replaces.</param>
+/// <param name="certainty">How sure it is that nothing is missing.</param>
+internal sealed class StoredKey(Key key, KeyContent found, Container record, Certainty certainty) : OpenKey(key, found)
+{
+    /// <summary>The record of the key, which a write replaces.</summary>
+    public Container Record => record;
+
+    /// <summary>How sure it is that nothing is missing.</summary>
+    public Certainty Certainty => certainty;
+
+    /// <summary>The head in the record, expired or not; null if there is none.</summary>
+    public CollectionHead? Head { get; init; }
+
+    /// <summary>The collection of that head.</summary>
+    public CachedCollection? Cached { get; init; }
+}
+
+/// <summary>The degrees to which a key is known.</summary>
+internal enum Certainty
+{
+    /// <summary>As far as this node has it: enough for a write that merges.</summary>
+    Alone,
+
+    /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
+    Sloppy,
+
+    /// <summary>With every write that a strict quorum has taken: enough for a step.</summary>
+    Strict,
+}

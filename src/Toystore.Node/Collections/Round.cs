@@ -1,0 +1,243 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Commands;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Collections;
+
+/// <summary>
+/// One round of the node that runs a slot's commands: it locks and opens the keys of all jobs that wait, runs these one after the other
+/// in memory, and stores what they have changed together. So any number of jobs cost one quorum read for each key, and one quorum write.
+/// </summary>
+internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
+{
+    private const int KeysMax = 100_000; // that one job may open by and by
+
+    private static readonly Reply NoQuorum = new Reply.Error(
+        "CLUSTERDOWN Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
+    );
+
+    private static readonly Reply Undone = new Reply.Error(
+        "TRYAGAIN A write that ran together with this command could not be stored; this one has changed nothing."
+    );
+
+    private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits);
+    private readonly HashSet<Key> _locked = [];
+    private readonly HashSet<Key> _unopened = []; // they are still being loaded, or their slot has changed
+    private readonly List<(List<Reply> Replies, int Index, bool HasChanged)> _afterChange = [];
+    private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
+    private bool _hasStep;
+
+    /// <summary>Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.</summary>
+    public async ValueTask<List<Reply>[]> RunAsync(List<JobBatch> batches)
+    {
+        var replies = new List<Reply>[batches.Count];
+        var isStored = false;
+        try
+        {
+            await OpenAsync(batches.SelectMany(static batch => batch.Jobs).SelectMany(static job => job.Keys()));
+            for (var index = 0; index < replies.Length; index++)
+            {
+                replies[index] = await RunAsync(batches[index]);
+            }
+
+            isStored = _keys.Journal.Count == 0 || await CommitAsync();
+            return replies;
+        }
+        finally
+        {
+            foreach (var key in _locked)
+            {
+                if (!isStored && _keys.Keys.GetValueOrDefault(key) is { Changes: > 0 })
+                {
+                    parts.Cache.Remove(key);
+                }
+
+                parts.Locks.Release(key);
+            }
+        }
+    }
+
+    private static bool IsReserved(Key key) => ElementKeys.Has(key.Span);
+
+    private async ValueTask OpenAsync(IEnumerable<Key> keys)
+    {
+        var opening = new List<(Key Key, Task<StoredKey?> Opened)>();
+        foreach (var key in keys)
+        {
+            if (Slot.Of(key) != slot || IsReserved(key) || _locked.Contains(key) || _unopened.Contains(key))
+            {
+                continue;
+            }
+
+            // Steps on strings take these locks one at a time, and no other round has this slot. So nobody waits in a circle.
+            var own = Key.From(key.Span.ToArray());
+            if (await parts.Locks.AcquireAsync(own, deadline))
+            {
+                _locked.Add(own);
+                opening.Add((own, parts.Opener.OpenAsync(cluster, own, _keys.Now, deadline)));
+            }
+            else
+            {
+                _unopened.Add(own);
+            }
+        }
+
+        foreach (var (key, opened) in opening)
+        {
+            if (await opened is { } stored)
+            {
+                _keys.Open(stored);
+                _certainty = stored.Certainty < _certainty ? stored.Certainty : _certainty;
+            }
+            else
+            {
+                _unopened.Add(key);
+            }
+        }
+    }
+
+    private async ValueTask<List<Reply>> RunAsync(JobBatch batch)
+    {
+        var replies = new List<Reply>(batch.Jobs.Count);
+        foreach (var job in batch.Jobs)
+        {
+            var before = _keys.Journal.Count;
+            if (before >= Committer.RecordsMax / 4 || await RunAsync(job, batch.IsToDeputy) is not { } reply)
+            {
+                break;
+            }
+
+            _hasStep |= _keys.Journal.Count > before && job.IsStep;
+            if (_keys.Journal.Count > 0)
+            {
+                _afterChange.Add((replies, replies.Count, _keys.Journal.Count > before));
+            }
+
+            replies.Add(reply);
+        }
+
+        return replies;
+    }
+
+    // Null if the job has to wait for the next round.
+    private async ValueTask<Reply?> RunAsync(Job job, bool isToDeputy)
+    {
+        var needed =
+            job.IsStep ? Certainty.Strict
+            : job.IsWrite ? Certainty.Alone
+            : Certainty.Sloppy;
+        while (true)
+        {
+            if (_certainty < needed || (isToDeputy && needed == Certainty.Strict))
+            {
+                return NoQuorum;
+            }
+
+            var (reply, missing) = Run(job);
+            if (missing is null || missing.Any(_unopened.Contains))
+            {
+                return reply;
+            }
+
+            if (missing.Where(key => Slot.Of(key) != slot).ToList() is { Count: > 0 } foreign)
+            {
+                return new Reply.Needs(foreign);
+            }
+
+            if (_locked.Count + missing.Count > KeysMax)
+            {
+                return new Reply.Error($"ERR A command may use {KeysMax} keys that it does not name.");
+            }
+
+            await OpenAsync(missing);
+        }
+    }
+
+    // Returns the reply, or the keys that are not open, or neither if the job asks for a version that the commit has yet to make.
+    private (Reply? Reply, IReadOnlyList<Key>? Missing) Run(Job job)
+    {
+        var before = _keys.Journal.Count;
+        try
+        {
+            foreach (var (key, dump) in job.Foreign.Where(given => Slot.Of(given.Key) != slot))
+            {
+                _keys.Open(new OpenKey(key, NodeCommands.ContentOf(dump) ?? default) { IsForeign = true });
+            }
+
+            if (job.Keys().Exists(IsReserved))
+            {
+                return (Errors.ReservedKey, null);
+            }
+
+            _keys.Need(job.Keys());
+            if (!job.IsTransaction)
+            {
+                var request = job.Commands[0];
+                return NodeCommands.AsksVersion(request) && job.Keys().Exists(key => _keys[key].Changes > 0)
+                    ? default
+                    : (_keys.Run(request), null);
+            }
+
+            return job.Watched.Any(watched => _keys[watched.Key] is var key && (key.Changes > 0 || key.Version != watched.Version))
+                ? (Reply.NullArray.Instance, null)
+                : (Reply.Of(job.Commands.Select(_keys.Run)), null);
+        }
+        catch (KeysNeededException needed)
+        {
+            _keys.UndoTo(before);
+            return needed.Keys.Any(IsReserved) ? (Errors.ReservedKey, null) : (null, needed.Keys);
+        }
+        finally
+        {
+            foreach (var (key, _) in job.Foreign.Where(given => Slot.Of(given.Key) != slot))
+            {
+                _keys.Close(key);
+            }
+        }
+    }
+
+    // Returns true if all is stored. Otherwise the replies that rest on a change are replaced, or taken back.
+    private async ValueTask<bool> CommitAsync()
+    {
+        var plan = new CommitPlan(parts.Random, UnixTime.From(_keys.Now), parts.Floors[slot], cluster.Topology.SinceOf(slot));
+        plan.Add(_keys);
+        var outcome = await parts.Committer.CommitAsync(cluster, plan, _hasStep, deadline);
+        if (outcome is WriteOutcome.Done)
+        {
+            parts.Committed(plan, _keys.Journal.OfType<Change.Message>());
+            return true;
+        }
+
+        foreach (var (replies, index, hasChanged) in Enumerable.Reverse(_afterChange))
+        {
+            if (outcome is null)
+            {
+                replies.RemoveAt(index);
+            }
+            else
+            {
+                replies[index] = hasChanged ? Errors.Of(outcome) : Undone;
+            }
+        }
+
+        return false;
+    }
+}
+
+/// <summary>The parts that rounds work with.</summary>
+internal sealed record RoundParts(
+    KeyOpener Opener,
+    Committer Committer,
+    CollectionCache Cache,
+    Requests.KeyLocks Locks,
+    Copies.SlotFloors Floors,
+    KeyspaceLimits Limits,
+    NodeRandom Random,
+    TimeProvider Time
+)
+{
+    /// <summary>The action that follows a commit, with the messages that are to be published.</summary>
+    public Action<CommitPlan, IEnumerable<Change.Message>> Committed { get; init; } = static (_, _) => { };
+}

@@ -1,0 +1,221 @@
+using Toystore.Core;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Commands;
+
+/// <summary>
+/// The keys of one slot that commands run on, in memory, at one moment. Commands change them in place, and a journal says what has to be
+/// stored, or undone. Nothing here waits: a key that is not open ends the run with <see cref="KeysNeededException"/>. Not thread-safe.
+/// </summary>
+/// <param name="now">The moment at which all commands run.</param>
+/// <param name="random">The source of chance.</param>
+/// <param name="limits">The bounds of values and collections.</param>
+internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, KeyspaceLimits limits)
+{
+    /// <summary>The length of the longest key of a collection, in bytes. The key is part of the key of each element.</summary>
+    public const int CollectionKeyBytesMax = 3072;
+
+    private readonly Dictionary<Key, OpenKey> _open = [];
+    private readonly List<Change> _journal = [];
+
+    /// <summary>The moment at which all commands run.</summary>
+    public DateTimeOffset Now => now;
+
+    /// <summary>The source of chance.</summary>
+    public NodeRandom Random => random;
+
+    /// <summary>The length of the longest string, and of the longest element, in bytes.</summary>
+    public int ValueBytesMax => limits.ValueBytesMax;
+
+    /// <summary>All changes that are not undone, in their order.</summary>
+    public IReadOnlyList<Change> Journal => _journal;
+
+    /// <summary>The open keys.</summary>
+    public IReadOnlyDictionary<Key, OpenKey> Keys => _open;
+
+    /// <summary>Makes a key available to commands.</summary>
+    public void Open(OpenKey key)
+    {
+        _open[key.Key] = key;
+        Follow(key, key.Content.Collection);
+    }
+
+    /// <summary>Takes a key back that no command has changed.</summary>
+    public void Close(Key key) => _open.Remove(key);
+
+    /// <summary>Runs a command. If it ends with a <see cref="CommandException"/>, its changes are undone, and the error is its reply.</summary>
+    public Reply Run(Words request)
+    {
+        var mark = _journal.Count;
+        try
+        {
+            return StoreCommands.Find(request.Word(0)) switch
+            {
+                null => Errors.Unknown(request),
+                var command when !command.Takes(request.Count) => Errors.Arity(command.Name),
+                var command => command.Run(this, request),
+            };
+        }
+        catch (CommandException problem)
+        {
+            UndoTo(mark);
+            return problem.Reply;
+        }
+    }
+
+    /// <summary>Undoes the last changes, until the journal has this length.</summary>
+    public void UndoTo(int length)
+    {
+        for (var index = _journal.Count - 1; index >= length; index--)
+        {
+            switch (_journal[index])
+            {
+                case Change.OfKey(var key, var before):
+                    (key.Content, key.Changes) = (before, key.Changes - 1);
+                    break;
+                case Change.OfElement(var key, var collection, var before, var after):
+                    collection.Replace(after, before);
+                    key.Changes--;
+                    break;
+                default:
+                    break; // a message has not left yet
+            }
+        }
+
+        _journal.RemoveRange(length, _journal.Count - length);
+    }
+
+    /// <summary>Makes sure that keys are open, so that a command which finds many of them on its way is run again only once.</summary>
+    public void Need(IEnumerable<Key> keys)
+    {
+        if (keys.Where(key => !_open.ContainsKey(key)).Distinct().ToList() is { Count: > 0 } missing)
+        {
+            throw new KeysNeededException(missing);
+        }
+    }
+
+    /// <summary>Returns an open key.</summary>
+    public OpenKey this[Key key] => _open.TryGetValue(key, out var open) ? open : throw new KeysNeededException([key]);
+
+    /// <summary>Returns the type of a key.</summary>
+    public KeyType TypeOf(Key key) => this[key].Content.Type;
+
+    /// <summary>Returns the string of a key; null if the key does not exist.</summary>
+    /// <exception cref="CommandException">The key has another type.</exception>
+    public Value? String(Key key) =>
+        this[key].Content is { Type: KeyType.None or KeyType.String } content
+            ? content.String
+            : throw new CommandException(Errors.WrongType);
+
+    /// <summary>Returns the collection of a key, to read or change it; null if the key does not exist. It ends with its last element.</summary>
+    /// <exception cref="CommandException">The key has another type.</exception>
+    public Collection? Find(Key key, KeyType type) =>
+        this[key].Content is var content && content.Type == type ? content.Collection
+        : content.Type == KeyType.None ? null
+        : throw new CommandException(Errors.WrongType);
+
+    /// <summary>Returns the collection of a key as <see cref="Find"/> does, or a new one if the key does not exist.</summary>
+    public Collection FindOrCreate(Key key, KeyType type)
+    {
+        if (Find(key, type) is { } found)
+        {
+            return found;
+        }
+
+        if (this[key].Content.Collection is { } emptied && emptied.Type == type)
+        {
+            Set(key, new KeyContent(null, emptied));
+            return emptied;
+        }
+
+        return Create(key, type);
+    }
+
+    /// <summary>Replaces whatever a key holds by a new collection without an expiry. The key does not exist until that has an element.</summary>
+    public Collection Create(Key key, KeyType type)
+    {
+        if (key.Length > CollectionKeyBytesMax)
+        {
+            throw new CommandException($"ERR the key of a collection has at most {CollectionKeyBytesMax} bytes");
+        }
+
+        var collection = new Collection(type);
+        Set(key, new KeyContent(null, collection));
+        Follow(this[key], collection);
+        return collection;
+    }
+
+    /// <summary>Replaces whatever a key holds by a string, with the expiry that this has.</summary>
+    public void SetString(Key key, Value value) =>
+        Set(key, value.Bytes.Length > ValueBytesMax ? throw new CommandException(Errors.TooLong) : new KeyContent(value));
+
+    /// <summary>Deletes a key. Returns false if it did not exist.</summary>
+    public bool Delete(Key key)
+    {
+        var content = this[key].Content;
+        if (content != default)
+        {
+            Set(key, default);
+        }
+
+        return content.Type != KeyType.None;
+    }
+
+    /// <summary>Has a key written as it is.</summary>
+    public void Touch(Key key) => Set(key, this[key].Content);
+
+    /// <summary>Publishes a message once the changes are stored.</summary>
+    public void Publish(bool isSharded, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message) =>
+        _journal.Add(new Change.Message(isSharded, channel, message));
+
+    private void Set(Key key, KeyContent content)
+    {
+        var open = this[key];
+        Note(open, new Change.OfKey(open, open.Content));
+        open.Content = content.ExpiresAt <= now ? default : content;
+    }
+
+    private void Follow(OpenKey key, Collection? collection) =>
+        collection?.Changing = (changed, before, after) =>
+        {
+            if (after?.Length > ValueBytesMax)
+            {
+                throw new CommandException(Errors.TooLong);
+            }
+
+            if (after?.Length > (before?.Length ?? -1) && changed.Memory + after.Length > limits.CollectionBytesMax)
+            {
+                throw new CommandException(
+                    $"OOM A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
+                );
+            }
+
+            Note(key, new Change.OfElement(key, changed, before, after));
+        };
+
+    private void Note(OpenKey key, Change change)
+    {
+        _journal.Add(key.IsForeign ? throw new CommandException(Errors.CrossSlot) : change);
+        key.Changes++;
+    }
+}
+
+/// <summary>The bounds of a keyspace.</summary>
+/// <param name="ValueBytesMax">The length of the longest string, and of the longest element, in bytes.</param>
+/// <param name="CollectionBytesMax">The memory from which on a collection does not grow, in bytes.</param>
+internal sealed record KeyspaceLimits(int ValueBytesMax, long CollectionBytesMax);
+
+/// <summary>An entry in the journal of a keyspace.</summary>
+internal abstract record Change
+{
+    private Change() { }
+
+    /// <summary>A key has got another content, or another expiry.</summary>
+    public sealed record OfKey(OpenKey Key, KeyContent Before) : Change;
+
+    /// <summary>An element was added, written or removed.</summary>
+    public sealed record OfElement(OpenKey Key, Collection Collection, Element? Before, Element? After) : Change;
+
+    /// <summary>A message is to be published.</summary>
+    public sealed record Message(bool IsSharded, ReadOnlyMemory<byte> Channel, ReadOnlyMemory<byte> Text) : Change;
+}

@@ -1,0 +1,176 @@
+using Toystore.Core.Versions;
+using Toystore.Storage;
+
+namespace Toystore.Node.Copies;
+
+/// <content>Changes of several copies of one slot, of which the disk gets all or none.</content>
+internal abstract partial class CopyWriter<THeld, TTrace>
+{
+    /// <summary>
+    /// Changes copies, each at most once, in one batch. Returns the result of each, or only the first refusal: then nothing was done.
+    /// <paramref name="follow"/>: returns the work that follows the write of a copy, given what follows any write.
+    /// </summary>
+    protected async ValueTask<LocalWrite[]> ChangeTogetherAsync<TChange>(
+        StoreKey[] places,
+        TChange[] changes,
+        Durability durability,
+        Func<TTrace, TTrace> follow
+    )
+        where TChange : struct, ICopyChange
+    {
+        if (changes[0].IsNew && rules.Marks is { TakesNew: false })
+        {
+            return [LocalWrite.Refused(CopyRefusal.NotHeard)];
+        }
+
+        if (!await MayBeginAsync(durability))
+        {
+            return [LocalWrite.Refused(CopyRefusal.NotWritable, StoreWrite.ReadOnly)];
+        }
+
+        var parts = await EnterAllAsync(places);
+        var (results, storing) = (default(LocalWrite[]), default(ValueTask<StoreWrite>?));
+        try
+        {
+            for (var index = 0; index < parts.Length; index++)
+            {
+                parts[index].Held ??= TryReadToReplace(places[index], changes[index], out var held)
+                    ? held
+                    : await ReadToChangeAsync(places[index]);
+                parts[index].Elsewhere = changes[index].IsNew ? await ReadElsewhereAsync(places[index]) : null;
+            }
+
+            results = TakeAll(places, changes, parts, durability, out storing);
+        }
+        finally
+        {
+            for (var index = 0; index < parts.Length; index++)
+            {
+                parts[index].Number = Turns.Leave(parts[index].Turn, storing is null ? null : parts[index].Next);
+            }
+        }
+
+        var stored = storing is { } begun ? FinishAllAsync(parts, results, begun, follow) : null;
+        return stored is null ? results : Array.ConvertAll(results, result => result with { Stored = new ValueTask<StoreWrite>(stored) });
+    }
+
+    // Nobody waits for a turn while holding another: two such writes, or one and a bar over the slot, would wait for each other.
+    private async ValueTask<Part[]> EnterAllAsync(StoreKey[] places)
+    {
+        var parts = new Part[places.Length];
+        for (var index = 0; index < places.Length; index++)
+        {
+            if (Turns.TryEnter(places[index], out var turn, out var underway))
+            {
+                parts[index] = new Part
+                {
+                    Turn = turn,
+                    Held = underway,
+                    IsUnderway = underway is not null,
+                };
+                continue;
+            }
+
+            Array.ForEach(parts[..index], taken => Turns.Leave(taken.Turn, null));
+            Turns.Leave(await Turns.EnterAsync(places[index]), null);
+            index = -1;
+        }
+
+        return parts;
+    }
+
+    // As Take does for one copy. `storing` is null if nothing was handed to the store.
+    private LocalWrite[] TakeAll<TChange>(
+        StoreKey[] places,
+        TChange[] changes,
+        Part[] parts,
+        Durability durability,
+        out ValueTask<StoreWrite>? storing
+    )
+        where TChange : struct, ICopyChange
+    {
+        storing = null;
+        var (results, phase) = (new LocalWrite[parts.Length], rules.Marks?.Enter() ?? 0);
+        try
+        {
+            for (var index = 0; index < parts.Length; index++)
+            {
+                ref var part = ref parts[index];
+                results[index] =
+                    part.Held!.Value.Trouble == RecordTrouble.Unreadable
+                        ? LocalWrite.Refused(CopyRefusal.Unreadable, StoreWrite.ReadOnly)
+                        : Apply(places[index], part.Held.Value, part.Elsewhere, part.IsUnderway, changes[index], durability, out part.Next);
+                if (results[index].Refusal != CopyRefusal.None)
+                {
+                    return [results[index]];
+                }
+            }
+
+            var writing = Write(BatchOf(places, parts), durability);
+            var ended = writing.IsCompletedSuccessfully ? writing.Result : default(StoreWrite?);
+            if (ended is { } outcome && IsRefusal(outcome))
+            {
+                Array.ForEach(parts, part => Ended(part.Trace, outcome, followsFailure: false));
+                return [LocalWrite.Refused(CopyRefusal.NotWritable, outcome)];
+            }
+
+            storing = ended is { } known ? new ValueTask<StoreWrite>(known) : writing;
+            return results;
+        }
+        finally
+        {
+            rules.Marks?.Leave(phase);
+        }
+    }
+
+    private StoreBatch BatchOf(StoreKey[] places, Part[] parts)
+    {
+        var (changes, makeRoom) = (new List<StoreChange>(parts.Length), true);
+        for (var index = 0; index < parts.Length; index++)
+        {
+            if (parts[index] is { Held: { } held, Next: { } next })
+            {
+                changes.Add(ToChange(places[index], held, next, out var makesRoom, out parts[index].Trace));
+                makeRoom &= makesRoom;
+            }
+        }
+
+        var batch = new StoreBatch { MakesRoom = makeRoom, Expected = changes.Count };
+        changes.ForEach(change => batch.Add(change));
+        return batch;
+    }
+
+    private async Task<StoreWrite> FinishAllAsync(
+        Part[] parts,
+        LocalWrite[] results,
+        ValueTask<StoreWrite> storing,
+        Func<TTrace, TTrace> follow
+    )
+    {
+        var written = await OutcomeOfAsync(storing);
+        var outcome = written;
+        for (var index = 0; index < parts.Length; index++)
+        {
+            if (
+                parts[index] is { Next: not null } part
+                && Finish(part.Turn, part.Number, written, results[index].Newest, follow(part.Trace)) != written
+            )
+            {
+                outcome = StoreWrite.Failed;
+            }
+        }
+
+        return outcome;
+    }
+
+    private struct Part
+    {
+        public KeyTurns<THeld>.Turn Turn;
+        public THeld? Held;
+        public THeld? Next; // null if the copy stays as it is
+        public Container? Elsewhere;
+        public bool IsUnderway;
+        public TTrace Trace;
+        public long Number;
+    }
+}

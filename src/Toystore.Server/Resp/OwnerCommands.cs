@@ -1,0 +1,74 @@
+using Toystore.Node;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>The door's side of the commands about keys (<see cref="StoreCommands"/>), most of which the first owner of their slot runs.</summary>
+/// <param name="node">The node; null if the door stands in front of another store, which has only strings.</param>
+internal sealed class OwnerCommands(ToystoreNode? node)
+{
+    private static readonly Reply OnlyStrings = new Reply.Error(
+        "ERR Collections, transactions and scripts need a member of the cluster in this process: AddToystore"
+    );
+
+    /// <summary>The commands that clients may send.</summary>
+    public IEnumerable<Command> All =>
+        StoreCommands.All.Where(static store => store.Users is CommandUsers.All or CommandUsers.Clients).Select(store => Of(store));
+
+    /// <summary>Returns the door's command for one of the store, under a name of its own if <paramref name="name"/> is given.</summary>
+    /// <param name="store">The command of the store.</param>
+    /// <param name="name">The name; null for that of the store's command.</param>
+    /// <param name="translate">See <see cref="Command.Translate"/>.</param>
+    public Command Of(StoreCommand store, string? name = null, Func<Words, Words>? translate = null)
+    {
+        var queued = new Command(name ?? store.Name, store.Arity, (_, request) => RunAsync(request, translate))
+        {
+            Store = store,
+            Translate = translate,
+            Writes = store.IsWrite,
+            KeyFirst = store.KeyFirst,
+            KeyLast = store.KeyLast,
+            KeyStep = store.KeyStep,
+            IsQueued = true,
+        };
+        if (store.RunAnywhereAsync is { } anywhere)
+        {
+            return queued with { RunAsync = (session, request) => anywhere(session.Keys, request), IsQueued = false, Queued = queued };
+        }
+
+        return store.WaitsFor is null ? queued : queued with { Waiting = queued with { RunAsync = WaitAsync, IsAlone = true } };
+    }
+
+    /// <summary>Runs a command of the store.</summary>
+    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+
+    /// <summary>Runs a job.</summary>
+    public ValueTask<Reply> RunAsync(Job job) => Find(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
+
+    private ValueTask<Reply> RunAsync(Words request, Func<Words, Words>? translate)
+    {
+        try
+        {
+            return RunAsync(translate?.Invoke(request) ?? request);
+        }
+        catch (CommandException problem)
+        {
+            return new ValueTask<Reply>(problem.Reply);
+        }
+    }
+
+    private ValueTask<Reply> WaitAsync(RespSession session, RespRequest request) =>
+        Find(Job.CommandOf(request).IsWrite, out var problem)?.WaitAsync(request.Kept(), session.Ended) ?? new ValueTask<Reply>(problem!);
+
+    private CommandRouter? Find(bool writes, out Reply? problem)
+    {
+        var detail = "";
+        var commands = node?.CommandsFor(writes, out detail);
+        problem =
+            commands is not null ? null
+            : node is null ? OnlyStrings
+            : new Reply.Error($"CLUSTERDOWN {detail}");
+        return commands;
+    }
+}

@@ -1,0 +1,130 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Commands;
+using Toystore.Tasks;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// The keys of the cluster as one connection uses them. Strings are read and written through any owner. Whatever meets a collection
+/// instead goes on to the first owner.
+/// </summary>
+internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCommands owners, int valueBytesMax, TimeProvider time) : IKeys
+{
+    private const int AtOnce = 64;
+    private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+    private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+
+    /// <inheritdoc/>
+    public DateTimeOffset Now => time.GetUtcNow();
+
+    /// <inheritdoc/>
+    public int ValueBytesMax => valueBytesMax;
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false) =>
+        await store.GetAsync(key, session.R is null && !hasRoom ? Read : Read with { R = session.R, HasRoom = hasRoom }) switch
+        {
+            ReadOutcome.Found found => (found.Values[^1], null),
+            ReadOutcome.NotFound => (null, null),
+            var outcome => (null, Errors.Of(outcome)),
+        };
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<Reply?> SetAsync(Key key, Value? value)
+    {
+        var options = session.W is { } w ? Write with { W = w } : Write;
+        var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
+        return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null) =>
+        await store.UpdateAsync(key, update, Write with { W = session.W, Precondition = condition }) switch
+        {
+            WriteOutcome.Done done => (done.Update!, null),
+            WriteOutcome.PreconditionFailed => (null, null),
+            var outcome => (null, Errors.Of(outcome, update)),
+        };
+
+    /// <inheritdoc/>
+    public async ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key)
+    {
+        var (value, problem) = await GetAsync(key);
+        if (problem != Errors.WrongType)
+        {
+            return (KeyLook.Of(value), problem);
+        }
+
+        var reply = await owners.RunAsync(Words.Of(NodeCommands.Look, key));
+        return NodeCommands.LookOf(reply) is { } look ? (look, null) : (default, reply);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The reply is by a read just before. The delete itself goes ahead even if that read fails.</remarks>
+    public async ValueTask<Reply> DeleteAsync(Key key) =>
+        await GetAsync(key) switch
+        {
+            (null, null) => Reply.Zero,
+            (_, var problem) when problem == Errors.WrongType => await owners.RunAsync(Words.Of("del", key)),
+            _ => await SetAsync(key, null) ?? Reply.One,
+        };
+
+    /// <inheritdoc/>
+    public async ValueTask<Reply> ExpireAsync(Key key, Update.Expire expire)
+    {
+        // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
+        var (result, problem) = await UpdateAsync(key, expire);
+        return problem == Errors.WrongType || (IsUnavailable(problem) && (await GetAsync(key)).Problem == Errors.WrongType)
+            ? await owners.RunAsync(NodeCommands.ToExpire(key, expire))
+            : problem ?? Reply.Of(result!.IsChanged);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.</remarks>
+    public async ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves)
+    {
+        var (value, problem) = await GetAsync(from);
+        var isOneStep = problem == Errors.WrongType && Slot.Of(from) == Slot.Of(to);
+        var copied =
+            problem == Errors.WrongType
+                ? await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves && isOneStep ? 1 : 0))
+            : value is not { } there ? problem ?? Errors.NoSuchKey
+            : await CopyAsync(there, to, replaces);
+        if (!moves || isOneStep || copied != Reply.One)
+        {
+            return copied;
+        }
+
+        return (value is null ? await DeleteAsync(from) : await SetAsync(from, null)) is Reply.Error(var failure)
+            ? new Reply.Error($"UNKNOWN The new key is written, and the old one may still be there: {failure}")
+            : copied;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
+    {
+        var replies = new Reply[count];
+        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (i, _) =>
+            replies[i] = await run(i)
+        );
+        return replies;
+    }
+
+    private static bool IsUnavailable(Reply? problem) =>
+        problem is Reply.Error(var text) && text.StartsWith("CLUSTERDOWN", StringComparison.Ordinal);
+
+    private async ValueTask<Reply> CopyAsync(Value value, Key to, bool replaces)
+    {
+        if (replaces)
+        {
+            return await SetAsync(to, value) ?? Reply.One;
+        }
+
+        var (result, refused) = await UpdateAsync(to, new Update.Swap(value), new Precondition.Absent());
+        return refused ?? Reply.Of(result is not null);
+    }
+}
