@@ -10,7 +10,20 @@ internal static class StoreCommands
 
     private static readonly FrozenDictionary<string, StoreCommand> Table = (
         (StoreCommand[])
-            [.. StringCommands.All, .. KeyCommands.All, .. HashCommands.All, .. SetCommands.All, .. ListCommands.All, .. NodeCommands.All]
+            [
+                .. StringCommands.All,
+                .. KeyCommands.All,
+                .. HashCommands.All,
+                .. SetCommands.All,
+                .. ListCommands.All,
+                .. SortedSetCommands.All,
+                .. GeoCommands.All,
+                .. SortCommand.All,
+                .. BitCommands.All,
+                .. SubsequenceCommand.All,
+                .. HyperLogLogCommands.All,
+                .. NodeCommands.All,
+            ]
     ).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
 
     private static readonly FrozenDictionary<string, StoreCommand>.AlternateLookup<ReadOnlySpan<char>> ByName = Table.GetAlternateLookup<
