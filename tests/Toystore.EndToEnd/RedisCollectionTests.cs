@@ -82,6 +82,7 @@ public sealed class RedisCollectionTests : RealProcessTests
         request is not ["SPOP" or "SRANDMEMBER" or "HRANDFIELD", _]
         && (!Waiting.Contains(request[0]) || (request[^1] != "1" && random.Next(8) == 0));
 
+    // A word that was added may be a key of another slot.
     private static IEnumerable<string[]> Transaction(Random random, Dictionary<string, string[]> kinds) =>
         (
             (string[])
@@ -95,7 +96,7 @@ public sealed class RedisCollectionTests : RealProcessTests
                 ]
         )
             .Select(pattern => pattern.Contains(' ', StringComparison.Ordinal) ? RedisComparison.Draw(random, pattern, kinds) : [pattern])
-            .Where(static request => request is not ["SPOP" or "SRANDMEMBER" or "HRANDFIELD", _]);
+            .Where(static request => request is not ["SPOP" or "SRANDMEMBER" or "HRANDFIELD", _] && request[^1] != "1");
 
     private static string Pick(Random random, string[] patterns) => patterns[random.Next(patterns.Length)];
 

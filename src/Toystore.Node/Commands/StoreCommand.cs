@@ -51,6 +51,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>The action with which any node runs a request that is alone, without the first owner; null if there is none.</summary>
     public Func<IKeys, Words, ValueTask<Reply>>? RunAnywhereAsync { get; init; }
 
+    /// <summary>The group, as <c>COMMAND DOCS</c> names it.</summary>
+    public string Group { get; init; } = "generic";
+
     /// <summary>Who may send the command.</summary>
     public CommandUsers Users { get; init; }
 

@@ -73,6 +73,7 @@ internal sealed class ClientCommand(Connections connections)
 
     private static string FlagOf(RespSession session) =>
         session.Transaction is not null ? "x"
+        : session.IsBlocked ? "b"
         : Listens(session) ? "P"
         : "N";
 

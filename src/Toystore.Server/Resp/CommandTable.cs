@@ -9,6 +9,14 @@ internal sealed class CommandTable
 {
     private const int NameBytesMax = 32;
 
+    // The commands of Redis 7.0 that are not here.
+    private static readonly FrozenSet<string> Lacking = (
+        "acl bgrewriteaof bgsave debug dump failover fcall fcall_ro function lastsave lolwut migrate module monitor move pfdebug pfselftest "
+        + "psync replconf replicaof restore restore-asking role save shutdown slaveof swapdb sync wait"
+    )
+        .Split(' ')
+        .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+
     private readonly FrozenDictionary<string, Command> _commands;
     private readonly FrozenDictionary<string, Command>.AlternateLookup<ReadOnlySpan<char>> _byName;
 
@@ -43,6 +51,12 @@ internal sealed class CommandTable
         Find(request[0].Span) switch
         {
             _ when request.Problem is { } problem => (null, new Reply.Error(problem)),
+            null when Lacking.Contains(request.Text(0)) => (
+                null,
+                new Reply.Error(
+                    $"ERR unknown command '{request.Text(0)}': Toystore does not have it; docs/redis.md says what to use instead"
+                )
+            ),
             null => (null, Errors.Unknown(request)),
             { } command when !command.Takes(request.Count) => (null, Reject(command, Errors.Arity(command.Name))),
             { } command => (command, null),

@@ -58,8 +58,20 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         }
     }
 
-    private ValueTask<Reply> WaitAsync(RespSession session, RespRequest request) =>
-        Find(Job.CommandOf(request).IsWrite, out var problem)?.WaitAsync(request.Kept(), session.Ended) ?? new ValueTask<Reply>(problem!);
+    private async ValueTask<Reply> WaitAsync(RespSession session, RespRequest request)
+    {
+        session.IsBlocked = true;
+        try
+        {
+            return Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
+                ? await commands.WaitAsync(request.Kept(), session.Ended)
+                : problem!;
+        }
+        finally
+        {
+            session.IsBlocked = false;
+        }
+    }
 
     private CommandRouter? Find(bool writes, out Reply? problem)
     {

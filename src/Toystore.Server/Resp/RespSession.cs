@@ -63,6 +63,13 @@ internal sealed class RespSession(long id)
     /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
     public IKeys Keys { get; set; } = null!;
 
+    /// <summary>True while the client waits for elements.</summary>
+    public bool IsBlocked
+    {
+        get;
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The task that completes when the client sends nothing more, or the node stops.</summary>
     public Task Ended { get; set; } = Task.CompletedTask;
 

@@ -53,7 +53,7 @@ internal sealed class ServerCommands(
                 [
                     ("(no subcommand)", "Return what is known of all commands."),
                     ("COUNT", "Return how many commands there are."),
-                    ("DOCS [<name> ...]", "Return nothing: the commands are described in docs/redis.md."),
+                    ("DOCS [<name> ...]", "Return the group of commands, and the page that describes them."),
                     ("GETKEYS <command> [<arg> ...]", "Return the keys of a request."),
                     ("INFO [<name> ...]", "Return what is known of some commands."),
                     ("LIST", "Return the names of all commands."),
@@ -146,7 +146,13 @@ internal sealed class ServerCommands(
                     Line("uptime_in_days", (long)up.TotalDays),
                 ]
             ),
-            ("Clients", [Line("connected_clients", connections.Count), Line("blocked_clients", connections.Held)]),
+            (
+                "Clients",
+                [
+                    Line("connected_clients", connections.Count),
+                    Line("blocked_clients", connections.Held + connections.All.Count(session => session.IsBlocked)),
+                ]
+            ),
             (
                 "Memory",
                 [
@@ -220,13 +226,29 @@ internal sealed class ServerCommands(
                             ),
                     ]);
             case "DOCS":
-                return new Reply.Map([]);
+                return new Reply.Map([.. Named(request).SelectMany(command => (Reply[])[Reply.Of(command.Name), Documentation(command)])]);
             case "GETKEYS" when request.Count > 2:
                 return KeysOf(request);
             default:
                 return Errors.Subcommand("COMMAND", request.Text(1));
         }
     }
+
+    // Returns the commands that follow a subcommand; all if none does.
+    private IEnumerable<Command> Named(RespRequest request) =>
+        request.Count == 2
+            ? commands().All
+            : Enumerable.Range(2, request.Count - 2).Select(index => commands().Find(request[index].Span)).OfType<Command>();
+
+    private static Reply.Map Documentation(Command command) =>
+        new([
+            Reply.Of("summary"),
+            Reply.Of("As in Redis 7.0, but for what docs/redis.md lists."),
+            Reply.Of("since"),
+            Reply.Of("7.0.0"),
+            Reply.Of("group"),
+            Reply.Of(command.Store?.Group ?? "server"),
+        ]);
 
     private Reply KeysOf(RespRequest request)
     {

@@ -13,6 +13,7 @@ public sealed class LayerTests
     private static readonly string[] Node =
     [
         "Runtime",
+        "Commands",
         "Sockets",
         "Cluster",
         "Peers.Messages",
@@ -21,6 +22,7 @@ public sealed class LayerTests
         "Membership",
         "Copies",
         "Requests",
+        "Collections",
         "Healing",
         "Changes",
         "Operators",
@@ -43,7 +45,11 @@ public sealed class LayerTests
             $"A folder may use only those before it in {nameof(LayerTests)}.{nameof(Node)}: move the type that is used, or hand in a function.\n{string.Join('\n', upward)}"
         );
 
-        static int LayerOf(Place place) => place.Folder.Length == 0 ? Node.Length : Array.IndexOf(Node, place.Folder);
+        // The folders of the commands are one layer with their table, which they use and which names them.
+        static int LayerOf(Place place) =>
+            place.Folder.Length == 0
+                ? Node.Length
+                : Array.IndexOf(Node, place.Folder.StartsWith("Commands.", StringComparison.Ordinal) ? "Commands" : place.Folder);
     }
 
     [Theory]

@@ -283,6 +283,13 @@ internal static class PeerGen
     public static readonly Gen<PeerRequest> Requests = Gen.OneOf(
         Parts.Array[1, 5].Select(each => (PeerRequest)new PeerRequest.Many(each)),
         PlainStores,
+        Gen.Select(Key, Containers, (key, container) =>
+                new PeerRequest.Store(key, container, Durability.Os, TellHigher: false, Completes: false)
+            )
+            .Array[1, 4]
+            .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
+        Gen.Select(Key, Bytes, (key, from) => (PeerRequest)new PeerRequest.ScanElements(key, from)),
+        Gen.Select(Key, Bytes, (key, jobs) => (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>
@@ -344,6 +351,7 @@ internal static class PeerGen
         Gen.Select(Gen.ULong, MaybeValue(Bytes.Select(bytes => (ReadOnlyMemory<byte>)bytes)), (digest, value) =>
             (PeerReply)new PeerReply.HeldValue(digest, value)
         ),
+        Bytes.Select(replies => (PeerReply)new PeerReply.Ran(replies)),
         Gen.Long.Select(receivers => (PeerReply)new PeerReply.Published(receivers)),
         Gen.Select(Names, Gen.Long, (names, listeners) =>
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 using Toystore.Server.Resp;
 using Toystore.Tests.Server.Http;
 using Reply = Toystore.Node.Commands.Reply;
@@ -65,10 +64,7 @@ public sealed class KeyspaceCommandsTests
     public async Task Counting_a_slot_reads_few_keys_of_the_next_ones()
     {
         _store.NextList = new ListOutcome.Page(["a", "b", "c"], "c");
-        Assert.Equal(
-            ["a"],
-            await new KeyspaceCommands(_store, new StoreCalls(_store, TimeProvider.System)).InSlotAsync(Slot.Of("a"), int.MaxValue)
-        );
+        Assert.Equal(["a"], await new KeyspaceCommands(_store).InSlotAsync(Slot.Of("a"), int.MaxValue));
         Assert.Equal(64, _store.LastList!.Limit);
     }
 
@@ -79,8 +75,6 @@ public sealed class KeyspaceCommandsTests
             Encoding.ASCII.GetBytes($"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}")
         );
         using var request = reader.Read(ref bytes, isStranger: false)!;
-        return await new KeyspaceCommands(_store, new StoreCalls(_store, TimeProvider.System))
-            .All.Single(command => command.Name == words[0])
-            .RunAsync(_session, request);
+        return await new KeyspaceCommands(_store).All.Single(command => command.Name == words[0]).RunAsync(_session, request);
     }
 }

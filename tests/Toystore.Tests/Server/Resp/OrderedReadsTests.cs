@@ -1,5 +1,4 @@
 using Toystore.Node.Commands;
-using Toystore.Server.Resp;
 using RespReply = Toystore.Node.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;

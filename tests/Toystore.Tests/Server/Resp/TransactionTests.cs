@@ -1,34 +1,64 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Toystore.Node;
+using Toystore.Storage;
+using Toystore.Tests.Client;
+using Toystore.Tests.Storage.Redis;
+
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>There are no transactions: whoever sends one is told so, and none of it is run.</summary>
-public sealed class TransactionTests
+/// <summary>Transactions, pipelines and waiting clients, at a node with the only copy of all keys.</summary>
+public sealed class TransactionTests : IAsyncLifetime
 {
-    private readonly RespServer _server = new();
+    private ToystoreNode _node = null!;
+    private RespServer _server = null!;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Nothing_between_MULTI_and_EXEC_is_run(bool isInOnePacket)
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
     {
-        await using var client = _server.Connect();
-        Assert.Equal("+OK", await client.AskAsync("SET n 0"));
-        string[] requests = ["MULTI", "INCR n", "AUTH password", "TOY.CONSISTENCY 1 1 INCR n", "DEL n", "EXEC", "INCR n"];
-        if (isInOnePacket)
+        var options = new ToystoreOptions
         {
-            await client.SendAsync(string.Concat(requests.Select(request => request + "\r\n")));
-        }
-
-        var replies = new List<string>();
-        foreach (var request in requests)
-        {
-            replies.Add((isInOnePacket ? await client.ReplyAsync() : await client.AskAsync(request)).Split(' ')[0]);
-        }
-
-        Assert.Equal(["+OK", "-ERR", "-ERR", "-ERR", "-ERR", "-EXECABORT", ":1"], replies);
-        Assert.Equal("1", _server.Store["n"]);
+            ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a02",
+            NodeId = "n1",
+            Timeout = TimeSpan.FromSeconds(30),
+            OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
+        };
+        options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
+        _node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
+        await _node.StartAsync(Cancel);
+        await RedisServer.UntilAsync("the node has started", async () =>
+            await _node.PutAsync("n", new Value("0"u8.ToArray()), cancellationToken: Cancel) is WriteOutcome.Done
+        );
+        _server = new RespServer(store: _node, node: _node);
     }
 
-    // The replies are those of Redis 7.0, but for what is refused here and queued there.
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
+
+    [Fact]
+    public async Task Nothing_runs_before_EXEC()
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        Assert.Equal("+OK; +QUEUED; +QUEUED", await AskAsync(client, "MULTI; INCR n; PING"));
+        Assert.Equal("0", await other.AskAsync("GET n"));
+        Assert.Equal("[:1, +PONG]; 1", await AskAsync(client, "EXEC; GET n"));
+    }
+
+    [Theory]
+    [InlineData("NOSUCH", "-EXECABORT")]
+    [InlineData("GET", "-EXECABORT")]
+    [InlineData("SUBSCRIBE c", "-EXECABORT")]
+    [InlineData("FLUSHALL", "-EXECABORT")]
+    [InlineData("INCR elsewhere", "-CROSSSLOT")]
+    public async Task A_transaction_that_cannot_run_leaves_nothing_behind(string request, string error)
+    {
+        await using var client = _server.Connect();
+        await AskAsync(client, $"MULTI; INCR n; {request}; INCR n");
+        Assert.StartsWith(error, await client.AskAsync("EXEC"), StringComparison.Ordinal);
+        Assert.Equal("0; :1", await AskAsync(client, "GET n; DBSIZE"));
+    }
+
     [Theory]
     [InlineData("EXEC; DISCARD; UNWATCH", "-ERR EXEC without MULTI; -ERR DISCARD without MULTI; +OK")]
     [InlineData("MULTI; MULTI; EXEC; EXEC", "+OK; -ERR MULTI calls can not be nested; []; -ERR EXEC without MULTI")]
@@ -39,19 +69,98 @@ public sealed class TransactionTests
     public async Task A_connection_knows_whether_it_is_in_a_transaction(string requests, string replies)
     {
         await using var client = _server.Connect();
-        var found = new List<string>();
-        foreach (var request in requests.Split("; "))
-        {
-            found.Add(await client.AskAsync(request));
-        }
+        Assert.Equal(replies, await AskAsync(client, requests));
+    }
 
-        Assert.Equal(replies, string.Join("; ", found));
+    [Theory]
+    [InlineData("SET {n}w 1", "SET {n}w 1", "*-1")]
+    [InlineData("PING", "SADD {n}w a; DEL {n}w", "*-1")]
+    [InlineData("HSET {n}w f 1", "HSET {n}w g 1", "*-1")]
+    [InlineData("HSET {n}w f 1", "EXPIRE {n}w 100", "*-1")]
+    [InlineData("HSET {n}w f 1", "HGETALL {n}w; HDEL {n}w g; SET {n}x 1", "[:1]")]
+    public async Task EXEC_runs_only_if_nobody_has_written_a_watched_key(string before, string meanwhile, string reply)
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        await AskAsync(client, $"{before}; WATCH {{n}}w; MULTI; INCR n");
+        await AskAsync(other, meanwhile);
+        Assert.Equal(reply, await client.AskAsync("EXEC"));
     }
 
     [Fact]
-    public async Task No_key_can_be_watched()
+    public async Task The_commands_of_a_key_keep_their_order_in_a_pipeline()
     {
         await using var client = _server.Connect();
-        Assert.StartsWith("-ERR Toystore has no transactions", await client.AskAsync("WATCH a"), StringComparison.Ordinal);
+        string[] requests =
+        [
+            "RPUSH k a",
+            "EXPIRE k 100",
+            "RPUSH k b",
+            "PERSIST k",
+            "RPOPLPUSH k far",
+            "LLEN far",
+            "SET k v",
+            "LLEN k",
+            "DEL k",
+            "SADD k a",
+            "GET k",
+            "TTL k",
+        ];
+        await client.SendAsync(string.Concat(requests.Select(request => request + "\r\n")));
+        var replies = new List<string>();
+        foreach (var _ in requests)
+        {
+            replies.Add((await client.ReplyAsync()).Split(' ')[0]);
+        }
+
+        Assert.Equal([":1", ":1", ":2", ":1", "b", ":1", "+OK", "-WRONGTYPE", ":1", ":1", "-WRONGTYPE", ":-1"], replies);
+    }
+
+    [Fact]
+    public async Task A_waiting_client_gets_what_is_pushed_to_any_of_its_keys_before_its_next_request_runs()
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        await client.SendAsync("BLPOP one two 0\r\nLLEN two\r\n");
+        await UntilBlockedAsync(other, 1);
+        Assert.Equal(":2", await other.AskAsync("RPUSH two a b"));
+        Assert.Equal(["[two, a]", ":1"], [await client.ReplyAsync(), await client.ReplyAsync()]);
+    }
+
+    [Fact]
+    public async Task Nothing_is_popped_for_a_client_that_has_left()
+    {
+        await using var other = _server.Connect();
+        await using (var client = _server.Connect())
+        {
+            await client.SendAsync("BLPOP list 0\r\n");
+            await UntilBlockedAsync(other, 1);
+        }
+
+        await UntilBlockedAsync(other, 0);
+        Assert.Equal(":1; a", await AskAsync(other, "RPUSH list a; LPOP list"));
+    }
+
+    [Fact]
+    public async Task A_command_that_redis_has_and_toystore_lacks_names_the_page()
+    {
+        await using var client = _server.Connect();
+        Assert.Contains("docs/redis.md", await client.AskAsync("FCALL f 0"), StringComparison.Ordinal);
+    }
+
+    private static Task UntilBlockedAsync(RespClient client, int clients) =>
+        RedisServer.UntilAsync($"{clients} clients wait", async () =>
+            (await client.AskAsync("INFO clients")).Contains($"blocked_clients:{clients}", StringComparison.Ordinal)
+        );
+
+    private static async Task<string> AskAsync(RespClient client, string requests)
+    {
+        var replies = new List<string>();
+        foreach (var request in requests.Split("; "))
+        {
+            replies.Add(await client.AskAsync(request));
+        }
+
+        return string.Join("; ", replies);
     }
 }

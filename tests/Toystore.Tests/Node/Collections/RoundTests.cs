@@ -1,0 +1,190 @@
+using Toystore.Core;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Three nodes, N = 3, R = W = 2: what commands cost, and what they find after a failure.</summary>
+public sealed class RoundTests
+{
+    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+
+    private static string Members(int count) => string.Join(' ', Enumerable.Range(0, count));
+
+    [Fact]
+    public void An_add_writes_its_element_and_the_head_whatever_the_size_of_the_set() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                Assert.Equal("3000", await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}"));
+                await cluster.PassAsync(10);
+                cluster.Fabric.Sent.Clear();
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} new"));
+                Assert.Equal(
+                    [2, 2],
+                    cluster.Fabric.Sent.Select(sent => sent.Request).OfType<PeerRequest.StoreTogether>().Select(store => store.Each.Length)
+                );
+                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
+            }
+        );
+
+    [Fact]
+    public void Commands_that_come_while_a_round_runs_are_one_batch_in_their_order() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                cluster.Nodes[owners[0]].Store.HoldWrites();
+                cluster.Nodes[owners[1]].Store.HoldWrites();
+                var pushes = Enumerable.Range(0, 20).Select(item => cluster.AskAsync(owners[2], $"rpush {{t}} {item}")).ToList();
+                await cluster.PassAsync(10);
+                cluster.Nodes[owners[0]].Store.ReleaseWrites();
+                cluster.Nodes[owners[1]].Store.ReleaseWrites();
+                Assert.Equal(Enumerable.Range(1, 20).Select(length => $"{length}"), await Task.WhenAll(pushes));
+                Assert.Equal(
+                    [1, 19],
+                    cluster.Nodes[owners[1]].Store.Asked.Select(asked => asked.Batch.Elements()).Where(count => count > 0)
+                );
+                Assert.Equal($"[{Members(20)}]", await cluster.AskAsync(0, "lrange {t} 0 -1"));
+            }
+        );
+
+    [Fact]
+    public void A_transaction_is_one_batch_at_every_owner() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "rpush {t}from job");
+                await cluster.PassAsync(10);
+                cluster.Nodes.ForEach(node => node.Store.Asked.Clear());
+                Assert.Equal("[job 1 WRONGTYPE]", await cluster.ExecAsync(1, "rpoplpush {t}from {t}to", "incr {t}count", "sadd {t}to x"));
+                await cluster.PassAsync(10);
+                Assert.All(cluster.Nodes, node =>
+                    Assert.Equal(
+                        5,
+                        Assert.Single(node.Store.Asked, asked => asked.Batch.Changes[0].Key.Area == StoreArea.Data).Batch.Changes.Length
+                    )
+                );
+            }
+        );
+
+    [Fact]
+    public void A_first_owner_that_was_away_fetches_what_it_missed_before_it_answers() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "rpush {t} a b c");
+                await cluster.PassAsync(10);
+                cluster.Isolate(owners[0]);
+                Assert.Equal(["a", "3"], [await cluster.AskAsync(owners[1], "lpop {t}"), await cluster.AskAsync(owners[2], "rpush {t} d")]);
+                cluster.Heal();
+                Assert.Equal("[b c d]", await cluster.AskAsync(owners[0], "lpop {t} 5"));
+            }
+        );
+
+    [Fact]
+    public void A_damaged_element_is_read_from_the_other_owners() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "hset {t} a 1 b 2");
+                await cluster.StopAsync(owners[0]);
+                await cluster.StartAsync(owners[0]);
+                await cluster.Nodes[owners[0]].Store.CorruptAsync(new ElementRecords("{t}").KeyOf(new Element("a"u8, default)));
+                await cluster.PassAsync(10);
+                Assert.Equal("[a=1 b=2]", await cluster.AskAsync(owners[0], "hgetall {t}"));
+            }
+        );
+
+    [Fact]
+    public void A_write_that_no_disk_takes_leaves_nothing_in_memory_either() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a");
+                cluster.Nodes.ForEach(node => node.Store.Rule = static _ => StoreWrite.Full);
+                Assert.Equal("OOM", await cluster.AskAsync(1, "sadd {t} b"));
+                Assert.Equal("[a]", await cluster.AskAsync(2, "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void The_next_owner_runs_the_commands_while_the_disk_of_the_first_is_full() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "rpush {t} a b");
+                (cluster.Nodes[owners[0]].Store.Writable, cluster.Nodes[owners[0]].Store.Rule) = (StoreWrite.Full, static _ =>
+                    StoreWrite.Full
+                );
+                Assert.Equal(
+                    ["a", "[b]"],
+                    [await cluster.AskAsync(owners[0], "lpop {t}"), await cluster.AskAsync(owners[0], "lrange {t} 0 -1")]
+                );
+            }
+        );
+
+    [Theory]
+    [InlineData("del")]
+    [InlineData("expire")]
+    [InlineData("plain delete")]
+    public void Nothing_of_a_collection_is_left_on_any_disk_once_the_floor_has_passed_its_end(string end) =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} {Members(1200)}");
+                if (end == "plain delete")
+                {
+                    Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("{t}"));
+                }
+                else
+                {
+                    Assert.Equal("1", await cluster.AskAsync(1, end == "del" ? "del {t}" : "expire {t} 1"));
+                }
+
+                await cluster.PassAsync(600_000);
+                Assert.Equal([0, 0, 0], [await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)]);
+            }
+        );
+
+    [Fact]
+    public void A_collection_begins_empty_where_one_was_deleted_by_its_key_alone() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a b");
+                Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("{t}"));
+                Assert.Equal("1", await cluster.AskAsync(2, "sadd {t} b"));
+                await cluster.PassAsync(600_000);
+                Assert.Equal(("[b]", 2), (await cluster.AskAsync(0, "smembers {t}"), await cluster.RecordsAsync(0)));
+            }
+        );
+
+    [Fact]
+    public void No_client_reads_or_writes_the_record_of_an_element() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a");
+                var record = new ElementRecords("{t}").KeyOf(new Element("a"u8, default));
+                Assert.IsType<ReadOutcome.Invalid>(await cluster[0].GetAsync(record));
+                Assert.IsType<WriteOutcome.Invalid>(await cluster[0].DeleteAsync(record));
+                Assert.Equal(Errors.ReservedKey, await cluster.Nodes[0].Engine.Commands.RunAsync(Words.Of("del", record)));
+                Assert.Equal("[a]", await cluster.AskAsync(0, "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void A_cluster_whose_upgrade_is_not_finished_says_so() =>
+        TestCluster.Run(Three with { Level = ClusterLevel.OfReplacing }, async cluster =>
+        {
+            var refused = Assert.IsType<Reply.Error>(await cluster.Nodes[0].Engine.Commands.RunAsync(Asking.WordsOf("sadd s a")));
+            Assert.Contains("toystore cluster upgrade --finish", refused.Text, StringComparison.Ordinal);
+            Assert.Equal(0, await cluster.RecordsAsync(0));
+        });
+
+    private static void Run(Func<TestCluster, int[], Task> scenario) =>
+        TestCluster.Run(Three, cluster => scenario(cluster, cluster.OwnersOf("{t}")));
+}
