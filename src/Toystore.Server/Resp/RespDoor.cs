@@ -57,6 +57,7 @@ internal sealed class RespDoor : ConnectionHandler
             .. new ConnectionCommands(_connections, _access, ServerCommands.RedisVersion).All,
             .. new TransactionCommands(_owners).All,
             .. _owners.All,
+            .. new ScriptCommands(_owners).All,
             .. keyspace.All,
             .. messages.All,
             .. new ToyCommands(store, () => _commands!).All,

@@ -1,0 +1,131 @@
+using System.Collections.Frozen;
+using Toystore.Node.Commands.Scripts.Lua;
+
+namespace Toystore.Node.Commands.Scripts;
+
+/// <summary>One run of a script on a keyspace: a machine that has <c>KEYS</c> and <c>ARGV</c>, and runs commands.</summary>
+/// <param name="keys">The keyspace.</param>
+/// <param name="budget">The bounds of the run.</param>
+/// <param name="mayWrite">False if commands that write are refused.</param>
+internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : LuaMachine(budget, ScriptGlobals.Table, keys.Random.Next())
+{
+    private const int CommandSteps = 100;
+    private const int WordSteps = 20;
+    private const int ElementSteps = 20;
+    private const int ChangeBytes = 256;
+
+    // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
+    private static readonly FrozenSet<string> Scanning = (
+        "bitcount bitop bitpos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lcs linsert lpos lrem "
+        + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore zdiff zdiffstore zinter "
+        + "zintercard zinterstore zunion zunionstore"
+    )
+        .Split(' ')
+        .ToFrozenSet(StringComparer.Ordinal);
+
+    private LuaTable? _keys;
+    private LuaTable? _arguments;
+
+    /// <summary>The version of the protocol in which commands answer the script: 2 or 3.</summary>
+    public int Version { get; set; } = 2;
+
+    /// <summary>Runs a script with the keys and arguments of a request for <c>EVAL</c>, and returns its result.</summary>
+    /// <exception cref="CommandException">The script has raised an error, or used up its budget.</exception>
+    public Reply Run(Script script, Words request, int keyCount)
+    {
+        (_keys, _arguments) = (TableOf(request, 3, 3 + keyCount), TableOf(request, 3 + keyCount, request.Count));
+        if (TryCall(script.Main, 0) is not { } error)
+        {
+            return ScriptReplies.ReplyOf(this, Pop(0));
+        }
+
+        var text = error.Value.AsTable is { } table
+            ? table[ScriptReplies.Error].ToText(Budget)?.ToString() ?? "ERR unknown error"
+            : $"ERR {BaseLibrary.TextOf(this, error.Value)}";
+        var place = error.Site is { } site
+            ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
+            : "";
+        throw new CommandException(ScriptReplies.Line(text) + ScriptReplies.Line(place));
+    }
+
+    /// <summary>Runs a command whose words are strings and numbers.</summary>
+    /// <exception cref="KeysNeededException">A key is not open. No script can catch this.</exception>
+    public Reply Command(ReadOnlySpan<LuaValue> values)
+    {
+        var words = new ReadOnlyMemory<byte>[values.Length];
+        Budget.Spend(CommandSteps + ((long)WordSteps * words.Length));
+        for (var index = 0; index < words.Length; index++)
+        {
+            if ((values[index].IsNumber ? LuaNumbers.Text(Budget, values[index].Number, 17) : values[index].AsString) is not { } word)
+            {
+                return new Reply.Error("ERR Lua redis lib command arguments must be strings or integers");
+            }
+
+            Budget.Allocate(word.Length);
+            words[index] = word.Detached();
+        }
+
+        return words.Length == 0
+            ? new Reply.Error("ERR Please specify at least one argument for this redis lib call")
+            : StoreCommands.Find(words[0].Span) switch
+            {
+                null or { Users: CommandUsers.Nodes } => new Reply.Error("ERR Unknown Redis command called from script"),
+                var command when !command.Takes(words.Length) => new Reply.Error(
+                    "ERR Wrong number of args calling Redis command from script"
+                ),
+                { Users: CommandUsers.Clients } => new Reply.Error("ERR This Redis command is not allowed from script"),
+                { IsWrite: true } or { Name: "publish" or "spublish" } when !mayWrite => new Reply.Error(
+                    "ERR Write commands are not allowed from read-only scripts."
+                ),
+                var command => RunAndPay(command, new WordList(words)),
+            };
+    }
+
+    /// <inheritdoc/>
+    public override LuaValue OwnGlobal(LuaString name) =>
+        name.Span.SequenceEqual("KEYS"u8) ? _keys
+        : name.Span.SequenceEqual("ARGV"u8) ? _arguments
+        : null;
+
+    private LuaTable TableOf(Words request, int from, int to)
+    {
+        var table = LuaTable.Of(Budget);
+        for (var index = from; index < to; index++)
+        {
+            table.Append([LuaString.Of(request.Take(index))]);
+        }
+
+        return table;
+    }
+
+    // The journal keeps all that a script has written, also what it has overwritten since, so each change counts as memory.
+    private Reply RunAndPay(StoreCommand command, WordList request)
+    {
+        var mark = keys.Journal.Count;
+        if (Scanning.Contains(command.Name))
+        {
+            foreach (var index in command.KeysOf(request))
+            {
+                var content = request.TryKey(index, out var key) ? keys.Keys.GetValueOrDefault(key)?.Content : null;
+                Budget.Spend(((long)ElementSteps * (content?.Collection?.Count ?? 0)) + ((content?.String?.Bytes.Length ?? 0) / 4));
+            }
+        }
+
+        var reply = keys.Run(request);
+        Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
+        for (var index = mark; index < keys.Journal.Count; index++)
+        {
+            Budget.Allocate(
+                ChangeBytes
+                    + keys.Journal[index] switch
+                    {
+                        Change.OfKey change => change.Key.Content.String?.Bytes.Length ?? 0,
+                        Change.OfElement change => change.After?.Length ?? 0,
+                        _ => 0,
+                    }
+            );
+        }
+
+        return reply;
+    }
+}

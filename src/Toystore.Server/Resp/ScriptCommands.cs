@@ -1,0 +1,99 @@
+using Toystore.Node.Commands;
+using Toystore.Node.Commands.Scripts;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// The door's side of scripts. It keeps their sources by digest, and turns <c>EVALSHA</c> into <c>EVAL</c>, so an owner needs to know no
+/// script beforehand. A source that this door lacks is <c>NOSCRIPT</c>, which clients answer by sending it, as after a restart of Redis.
+/// </summary>
+internal sealed class ScriptCommands(OwnerCommands owners)
+{
+    private const int DigestLength = 40;
+
+    private static readonly Reply NoScript = new Reply.Error("NOSCRIPT No matching script. Please use EVAL.");
+
+    private readonly ScriptSources _sources = new();
+
+    /// <summary>The commands. Those of <see cref="EvalCommands"/> take the place of the ones that <see cref="OwnerCommands"/> offers.</summary>
+    public IEnumerable<Command> All =>
+        [
+            .. EvalCommands.All.Select(eval => owners.Of(eval, translate: Remembered)),
+            .. EvalCommands.All.Select(eval => owners.Of(eval, eval.Name.Insert("eval".Length, "sha"), WithSource(eval.Name))),
+            new("script", -2, (_, request) => new(Run(request)))
+            {
+                IsAlone = true,
+                Subcommands =
+                [
+                    ("EXISTS <sha1> [<sha1> ...]", "Say for each digest whether this node has the script."),
+                    ("FLUSH [ASYNC|SYNC]", "Make this node forget all scripts."),
+                    ("KILL", "Answer NOTBUSY: a script that runs too long is ended without it."),
+                    ("LOAD <script>", "Keep a script on this node without running it, and return its digest."),
+                ],
+            },
+        ];
+
+    private Words Remembered(Words request)
+    {
+        _ = EvalCommands.KeyCountOf(request);
+        _ = Load(request[1]);
+        return request;
+    }
+
+    private Func<Words, Words> WithSource(string eval)
+    {
+        var name = Words.Of(eval)[0];
+        return request =>
+        {
+            _ = request[1].Length == DigestLength ? EvalCommands.KeyCountOf(request) : 0;
+            ReadOnlyMemory<byte>[] words = [.. request.Kept().All];
+            (words[0], words[1]) = (name, Find(request, 1) ?? throw new CommandException(NoScript));
+            return new WordList(words);
+        };
+    }
+
+    private Reply Run(Words request)
+    {
+        try
+        {
+            return request.Count switch
+            {
+                3 when request.Is(1, "LOAD"u8) => Reply.Of(Load(request[2])),
+                > 2 when request.Is(1, "EXISTS"u8) => Reply.Of(
+                    Enumerable.Range(2, request.Count - 2).Select(index => Reply.Of(Find(request, index) is not null))
+                ),
+                2 when request.Is(1, "KILL"u8) => new Reply.Error("NOTBUSY No scripts in execution right now."),
+                _ when request.Is(1, "FLUSH"u8) => Flush(request),
+                _ when request.Is(1, "LOAD"u8) || request.Is(1, "EXISTS"u8) || request.Is(1, "KILL"u8) => Errors.Arity(
+                    $"script|{request.Text(1)}"
+                ),
+                _ => Errors.Subcommand("SCRIPT", request.Text(1)),
+            };
+        }
+        catch (CommandException problem)
+        {
+            return problem.Reply;
+        }
+    }
+
+    private Reply Flush(Words request)
+    {
+        if (request.Count > 3 || (request.Count == 3 && !request.Is(2, "SYNC"u8) && !request.Is(2, "ASYNC"u8)))
+        {
+            return new Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        }
+
+        _sources.Clear();
+        return Reply.Ok;
+    }
+
+    // Returns the digest. A source that does not compile is not kept.
+    private string Load(ReadOnlyMemory<byte> source)
+    {
+        var digest = Script.Of(source).Digest;
+        _sources.Add(digest, source.Span);
+        return digest;
+    }
+
+    private byte[]? Find(Words request, int index) => request[index].Length == DigestLength ? _sources.Find(request.Text(index)) : null;
+}
