@@ -22,6 +22,7 @@ internal static class StoreCommands
                 .. BitCommands.All,
                 .. SubsequenceCommand.All,
                 .. HyperLogLogCommands.All,
+                .. Streams.StreamCommands.All,
                 .. Scripts.EvalCommands.All,
                 .. NodeCommands.All,
             ]
