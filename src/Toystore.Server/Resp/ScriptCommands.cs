@@ -15,7 +15,7 @@ internal sealed class ScriptCommands(OwnerCommands owners)
 
     private readonly ScriptSources _sources = new();
 
-    /// <summary>The commands. Those of <see cref="EvalCommands"/> take the place of the ones that <see cref="OwnerCommands"/> offers.</summary>
+    /// <summary>The commands. Two of them take the place of those that <see cref="OwnerCommands"/> offers under the same names.</summary>
     public IEnumerable<Command> All =>
         [
             .. EvalCommands.All.Select(eval => owners.Of(eval, translate: Remembered)),

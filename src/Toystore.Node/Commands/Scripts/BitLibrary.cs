@@ -4,7 +4,7 @@ using Toystore.Node.Commands.Scripts.Lua;
 
 namespace Toystore.Node.Commands.Scripts;
 
-/// <summary>The library <c>bit</c> of scripts, with the interface of Mike Pall's LuaBitOp: operations on signed numbers of 32 bits.</summary>
+/// <summary>The library <c>bit</c> of scripts, with the interface of Mike Pall's LuaBitOp, for signed numbers of 32 bits.</summary>
 internal static class BitLibrary
 {
     public static readonly LuaTable Table = LuaTable.Library(

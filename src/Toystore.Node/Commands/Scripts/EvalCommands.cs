@@ -3,7 +3,7 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Commands.Scripts;
 
-/// <summary>The commands <c>EVAL</c> and <c>EVAL_RO</c>. A door turns <c>EVALSHA</c> into these, so the source is always in the request.</summary>
+/// <summary>The commands <c>EVAL</c> and <c>EVAL_RO</c>. A door turns <c>EVALSHA</c> into these, so a request has its source.</summary>
 internal static class EvalCommands
 {
     /// <summary>The work that a script may do: about a second.</summary>

@@ -77,7 +77,7 @@ internal static class ScriptReplies
         };
     }
 
-    /// <summary>Returns a text of a script as the one line of a status or an error: up to its first zero byte, and of bounded length.</summary>
+    /// <summary>Returns a text as the one line of a status or an error: up to its first zero byte, and of bounded length.</summary>
     public static string Line(string text) =>
         text[..Math.Min(LineBytesMax, text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var end ? end : text.Length)]
             .Replace('\r', ' ')

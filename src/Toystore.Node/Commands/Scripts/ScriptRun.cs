@@ -7,22 +7,23 @@ namespace Toystore.Node.Commands.Scripts;
 /// <param name="keys">The keyspace.</param>
 /// <param name="budget">The bounds of the run.</param>
 /// <param name="mayWrite">False if commands that write are refused.</param>
-internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : LuaMachine(budget, ScriptGlobals.Table, keys.Random.Next())
+internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : LuaMachine(budget, ScriptGlobals.Table, SeedOf(keys))
 {
     private const int CommandSteps = 100;
     private const int WordSteps = 20;
-    private const int ElementSteps = 20;
+    private const int ElementSteps = 10;
     private const int ChangeBytes = 256;
 
     // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
     private static readonly FrozenSet<string> Scanning = (
-        "bitcount bitop bitpos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lcs linsert lpos lrem "
+        "bitcount bitop bitpos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore linsert lpos lrem "
         + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore zdiff zdiffstore zinter "
         + "zintercard zinterstore zunion zunionstore"
     )
         .Split(' ')
         .ToFrozenSet(StringComparer.Ordinal);
 
+    private readonly KeyScout _scout = new(keys, budget);
     private LuaTable? _keys;
     private LuaTable? _arguments;
 
@@ -31,21 +32,11 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
 
     /// <summary>Runs a script with the keys and arguments of a request for <c>EVAL</c>, and returns its result.</summary>
     /// <exception cref="CommandException">The script has raised an error, or used up its budget.</exception>
+    /// <exception cref="KeysNeededException">The script uses keys that are not open.</exception>
     public Reply Run(Script script, Words request, int keyCount)
     {
         (_keys, _arguments) = (TableOf(request, 3, 3 + keyCount), TableOf(request, 3 + keyCount, request.Count));
-        if (TryCall(script.Main, 0) is not { } error)
-        {
-            return ScriptReplies.ReplyOf(this, Pop(0));
-        }
-
-        var text = error.Value.AsTable is { } table
-            ? table[ScriptReplies.Error].ToText(Budget)?.ToString() ?? "ERR unknown error"
-            : $"ERR {BaseLibrary.TextOf(this, error.Value)}";
-        var place = error.Site is { } site
-            ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
-            : "";
-        throw new CommandException(ScriptReplies.Line(text) + ScriptReplies.Line(place));
+        return _scout.Watch(() => ResultOf(script));
     }
 
     /// <summary>Runs a command whose words are strings and numbers.</summary>
@@ -87,6 +78,25 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
         : name.Span.SequenceEqual("ARGV"u8) ? _arguments
         : null;
 
+    // A script that is run again for its keys draws the same numbers, or one that makes a key of them would never have all its keys.
+    private static ulong SeedOf(Keyspace keys) => (((ulong)keys.Now.UtcTicks << 14) + (ulong)keys.Journal.Count) * 0x9e3779b97f4a7c15 >> 16;
+
+    private Reply ResultOf(Script script)
+    {
+        if (TryCall(script.Main, 0) is not { } error)
+        {
+            return ScriptReplies.ReplyOf(this, Pop(0));
+        }
+
+        var text = error.Value.AsTable is { } table
+            ? table[ScriptReplies.Error].ToText(Budget)?.ToString() ?? "ERR unknown error"
+            : $"ERR {BaseLibrary.TextOf(this, error.Value)}";
+        var place = error.Site is { } site
+            ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
+            : "";
+        throw new CommandException(ScriptReplies.Line(text) + ScriptReplies.Line(place));
+    }
+
     private LuaTable TableOf(Words request, int from, int to)
     {
         var table = LuaTable.Of(Budget);
@@ -102,16 +112,8 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
     private Reply RunAndPay(StoreCommand command, WordList request)
     {
         var mark = keys.Journal.Count;
-        if (Scanning.Contains(command.Name))
-        {
-            foreach (var index in command.KeysOf(request))
-            {
-                var content = request.TryKey(index, out var key) ? keys.Keys.GetValueOrDefault(key)?.Content : null;
-                Budget.Spend(((long)ElementSteps * (content?.Collection?.Count ?? 0)) + ((content?.String?.Bytes.Length ?? 0) / 4));
-            }
-        }
-
-        var reply = keys.Run(request);
+        Budget.Spend(StepsOf(command, request));
+        var reply = _scout.Run(request);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
         for (var index = mark; index < keys.Journal.Count; index++)
         {
@@ -128,4 +130,31 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
 
         return reply;
     }
+
+    // Returns an estimate of the work that shows neither in the reply nor in the journal.
+    private long StepsOf(StoreCommand command, WordList request) =>
+        command.Name switch
+        {
+            "lcs" => ContentsOf(command, request).Aggregate(1L, static (pairs, content) => pairs * BytesOf(content)),
+            "hscan" or "sscan" or "zscan" => ElementSteps
+                * Math.Min(
+                    ContentsOf(command, request).Sum(CountOf),
+                    Enumerable
+                        .Range(3, request.Count - 3)
+                        .Max(index => request.TryInteger(index, out var count) ? Math.Max(0, count) : (long?)0)
+                        ?? 0
+                ),
+            var name when Scanning.Contains(name) => ContentsOf(command, request)
+                .Sum(static content => (ElementSteps * CountOf(content)) + (BytesOf(content) / 4)),
+            _ => 0,
+        };
+
+    private IEnumerable<KeyContent> ContentsOf(StoreCommand command, WordList request) =>
+        command
+            .KeysOf(request)
+            .Select(index => request.TryKey(index, out var key) ? keys.Keys.GetValueOrDefault(key)?.Content ?? default : default);
+
+    private static long CountOf(KeyContent content) => content.Collection?.Count ?? 0;
+
+    private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
 }

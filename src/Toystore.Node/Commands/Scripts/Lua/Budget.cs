@@ -46,6 +46,9 @@ internal sealed class Budget(long steps, long bytes)
         Spend(count >> 3);
     }
 
+    /// <summary>Lowers the work that is left to this many steps, if it is more.</summary>
+    public void Limit(long count) => _steps = Math.Min(_steps, count);
+
     [DoesNotReturn]
     private void End() =>
         throw new CommandException(

@@ -98,7 +98,7 @@ internal abstract class Expression
         public override void Assign(LuaMachine machine, LuaValue owner, LuaValue key, LuaValue value) => machine.Cells[index].Value = value;
     }
 
-    /// <summary>A global variable. The shared ones never change, so the parser has looked it up: <paramref name="shared"/>, or nil.</summary>
+    /// <summary>A global variable. Shared ones never change, so the parser has found their values; for others it gives nil.</summary>
     public sealed class Global(LuaString name, LuaValue shared, Site site) : Target
     {
         public override LuaValue Evaluate(LuaMachine machine) =>

@@ -108,7 +108,7 @@ internal partial class LuaMachine
             );
     }
 
-    /// <summary>Calls the metamethod that the first operand has for an operator, or else the second. Returns null if neither has one.</summary>
+    /// <summary>Calls a metamethod of the first operand, or else of the second. Returns null if neither has it.</summary>
     public LuaValue? ApplyEither(LuaValue name, LuaValue left, LuaValue right, Site site)
     {
         var handler = MetamethodOf(left, name) is { IsNil: false } first ? first : MetamethodOf(right, name);

@@ -64,7 +64,7 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
     /// <summary>Returns where a call in progress was made: the innermost for level 1. Null if a library made it.</summary>
     public Site? SiteOf(long level) => level >= 1 && level <= _depth ? _sites[_depth - level] : null;
 
-    /// <summary>Returns a global variable that is not in <see cref="Globals"/>, because each run has its own; nil if there is none.</summary>
+    /// <summary>Returns a global variable of which each run has its own; nil if there is none.</summary>
     public virtual LuaValue OwnGlobal(LuaString name) => default;
 
     /// <summary>Returns a number that tells a table or a function from all others, and is the same in every run of a script.</summary>
@@ -153,7 +153,7 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
         _depth--;
     }
 
-    /// <summary>Calls a value as <see cref="Call"/> does. Returns the error that it raised, and then no results; null if there was none.</summary>
+    /// <summary>Calls a value as <see cref="Call"/> does. Returns its error, and then leaves no results; or null.</summary>
     public LuaException? TryCall(LuaValue callee, int at)
     {
         var (frame, height, depth) = (_frame, _height, _depth);
