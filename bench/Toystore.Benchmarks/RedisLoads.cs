@@ -68,27 +68,14 @@ internal static partial class RedisLoads
             BenchmarkAsync(port, keys, verb, pipeline, requests)
         );
 
-    /// <summary>Runs <c>redis-benchmark</c>; returns the requests per second.</summary>
-    public static async Task<double> BenchmarkAsync(int port, int keys, string verb, int pipeline, long requests)
+    /// <summary>Runs one of the tests of <c>redis-benchmark</c>; returns the requests per second.</summary>
+    public static Task<double> BenchmarkAsync(int port, int keys, string verb, int pipeline, long requests) =>
+        BenchmarkAsync(port, keys, ["-d", $"{ValueBytes}", "-t", verb], pipeline, requests);
+
+    /// <summary>Runs <c>redis-benchmark</c> with its last arguments, which may be a request; returns the requests per second.</summary>
+    public static async Task<double> BenchmarkAsync(int port, int keys, string[] load, int pipeline, long requests)
     {
-        string[] words =
-        [
-            "-p",
-            $"{port}",
-            "-c",
-            "50",
-            "-r",
-            $"{keys}",
-            "-d",
-            $"{ValueBytes}",
-            "-q",
-            "-t",
-            verb,
-            "-n",
-            $"{requests}",
-            "-P",
-            $"{pipeline}",
-        ];
+        string[] words = ["-p", $"{port}", "-c", "50", "-r", $"{keys}", "-q", "-n", $"{requests}", "-P", $"{pipeline}", .. load];
         var start = new ProcessStartInfo("redis-benchmark", words) { RedirectStandardOutput = true };
         using var benchmark = Process.Start(start)!;
         var text = await benchmark.StandardOutput.ReadToEndAsync();
@@ -127,6 +114,6 @@ internal static partial class RedisLoads
         return requests / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    [GeneratedRegex(@"[SG]ET: ([0-9.]+) requests per second")]
+    [GeneratedRegex(@": ([0-9.]+) requests per second")]
     private static partial Regex Rate();
 }

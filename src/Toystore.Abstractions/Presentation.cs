@@ -21,6 +21,11 @@ internal static class Presentation
             return [new Value(default, null, head.ExpiresAt?.ToDateTimeOffset())];
         }
 
+        if (container.Has(ValueKind.Counter))
+        {
+            return Counted(container, now) is { } sum ? [sum] : [];
+        }
+
         if (policy == ConflictPolicy.LastWriteWins)
         {
             return container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? [ValueOf(last)] : [];
@@ -52,7 +57,7 @@ internal static class Presentation
     public static Sibling? HeadOf(Container container, UnixTime now)
     {
         var siblings = container.Siblings;
-        for (var index = siblings.Length - 1; index >= 0 && siblings[index].Kind != ValueKind.Bytes; index--)
+        for (var index = siblings.Length - 1; index >= 0 && siblings[index].Kind is not (ValueKind.Bytes or ValueKind.Counter); index--)
         {
             if (siblings[index].Kind == ValueKind.Collection && siblings[index].IsVisible(now))
             {
@@ -91,7 +96,7 @@ internal static class Presentation
         }
 
         // With last-write-wins, readers see the last write alone: a value beside a later delete does not exist for them.
-        visible = isLastWrite ? container.LastWrite?.IsVisible(now) == true || HeadOf(container, now) is not null : visible;
+        visible = isLastWrite ? Values(container, ConflictPolicy.LastWriteWins, now).Length > 0 : visible;
 
         return precondition switch
         {
@@ -133,6 +138,15 @@ internal static class Presentation
         }
 
         return newest == default ? seen : seen.With(newest);
+    }
+
+    // A listing has versions without their bytes. To it a counter has a value until it expires.
+    private static Value? Counted(Container container, UnixTime now)
+    {
+        var counters = Array.FindAll(container.Siblings.ToArray(), static version => version.Kind == ValueKind.Counter);
+        return !counters[0].Value.IsEmpty ? MergingCounter.Of(container, now).Shown
+            : Array.Exists(counters, counter => counter.IsVisible(now)) ? default(Value)
+            : null;
     }
 
     private static bool Shows(ReadOnlySpan<Sibling> siblings, int index, UnixTime now)

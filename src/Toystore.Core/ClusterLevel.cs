@@ -24,7 +24,7 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// </summary>
     public const int OfReplacing = 3;
 
-    /// <summary>The level from which on keys may hold collections (<see cref="Versions.ValueKind.Collection"/>).</summary>
+    /// <summary>The level from which on keys may hold collections (<see cref="Versions.ValueKind.Collection"/>) and counters that merge.</summary>
     public const int OfCollections = 4;
 
     /// <summary>The newest level that this release knows.</summary>
@@ -47,7 +47,8 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfContentEncodings =>
                 "Values keep their Content-Encoding and give it back. Listings do not read large values that are written from now on.",
             OfReplacing => "Keys can have the policy `replace`: writing twice leaves the later value.",
-            OfCollections => "Redis clients get hashes, sets, sorted sets, lists, streams, transactions and scripts.",
+            OfCollections =>
+                "Redis clients get hashes, sets, sorted sets, lists, streams, transactions and scripts. Keys can have the policy `counters`.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }

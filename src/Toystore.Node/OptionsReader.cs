@@ -208,7 +208,7 @@ internal static class OptionsReader
             return new PolicyRule(Encoding.UTF8.GetBytes(options.Prefix), policy);
         }
 
-        problems.Add($"The policy of prefix \"{options.Prefix}\" must be replace, siblings or lww; it is \"{options.Policy}\".");
+        problems.Add($"The policy of prefix \"{options.Prefix}\" must be replace, siblings, lww or counters; it is \"{options.Policy}\".");
         return null;
     }
 

@@ -29,6 +29,7 @@ internal sealed class RequestParts
         )
         {
             Foreground = basis.Foreground,
+            Random = basis.Random,
             IsInDoubt = isInDoubt,
         };
         Coordinator = new Coordinator(Coordination);

@@ -21,15 +21,19 @@ public sealed class ConflictPolicies
     }
 
     /// <summary>The cluster level that these rules need.</summary>
-    public int Level => Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Replace) ? ClusterLevel.OfReplacing : ClusterLevel.First;
+    public int Level =>
+        Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Counters) ? ClusterLevel.OfCollections
+        : Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Replace) ? ClusterLevel.OfReplacing
+        : ClusterLevel.First;
 
-    /// <summary>Returns the name of a policy for users: <c>siblings</c>, <c>lww</c> or <c>replace</c>.</summary>
+    /// <summary>Returns the name of a policy for users: <c>siblings</c>, <c>lww</c>, <c>replace</c> or <c>counters</c>.</summary>
     public static string NameOf(ConflictPolicy policy) =>
         policy switch
         {
             ConflictPolicy.Siblings => "siblings",
             ConflictPolicy.LastWriteWins => "lww",
             ConflictPolicy.Replace => "replace",
+            ConflictPolicy.Counters => "counters",
             _ => throw new ArgumentOutOfRangeException(nameof(policy), policy, "No such policy."),
         };
 
@@ -40,6 +44,7 @@ public sealed class ConflictPolicies
             "siblings" => ConflictPolicy.Siblings,
             "lww" => ConflictPolicy.LastWriteWins,
             "replace" => ConflictPolicy.Replace,
+            "counters" => ConflictPolicy.Counters,
             _ => null,
         };
 

@@ -14,4 +14,10 @@ public enum ConflictPolicy : byte
     /// all kept, as with <see cref="Siblings"/>. Needs cluster level <see cref="ClusterLevel.OfReplacing"/>.
     /// </summary>
     Replace = 2,
+
+    /// <summary>
+    /// As <see cref="LastWriteWins"/>, but increments are also done without a strict quorum, and added up afterwards. For prefixes only,
+    /// not for single requests. Needs cluster level <see cref="ClusterLevel.OfCollections"/>.
+    /// </summary>
+    Counters = 3,
 }

@@ -204,8 +204,9 @@ public sealed class Topology
             : throw new ArgumentException("A cluster is raised to a later level that the release knows.", nameof(level));
     }
 
-    /// <summary>Returns the conflict policy of a key. Allocates nothing.</summary>
-    public ConflictPolicy PolicyFor(Key key) => Policies.For(key);
+    /// <summary>Returns the policy for the reads and writes of a key, which for a counter is that the last write wins.</summary>
+    public ConflictPolicy PolicyFor(Key key) =>
+        Policies.For(key) is not ConflictPolicy.Counters and var policy ? policy : ConflictPolicy.LastWriteWins;
 
     /// <summary>Returns the stage that the move of a slot has reached.</summary>
     public MoveStage StageOf(Slot slot) => Placements.Stages[slot.Index];

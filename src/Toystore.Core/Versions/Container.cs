@@ -205,7 +205,8 @@ public sealed class Container
     /// </remarks>
     public Container Swept(UnixTime expired, bool lastWriteWins)
     {
-        if (!Context.Entries.IsEmpty)
+        // A tombstone or an expired value beside a counter says that the counter's own value has gone, whichever has the later dot.
+        if (!Context.Entries.IsEmpty || HasVisibleCounter(expired))
         {
             return this;
         }
@@ -228,6 +229,9 @@ public sealed class Container
 
         return kept.Count == _siblings.Length ? this : new Container([.. kept], Context);
     }
+
+    private bool HasVisibleCounter(UnixTime now) =>
+        Array.Exists(_siblings, sibling => sibling.Kind == ValueKind.Counter && sibling.IsVisible(now));
 
     /// <summary>Returns this container without some versions, which the floor has passed and which no owner will show again.</summary>
     internal Container Without(Predicate<Sibling> isGone) =>

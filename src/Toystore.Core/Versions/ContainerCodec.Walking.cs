@@ -75,7 +75,7 @@ public static partial class ContainerCodec
         if (
             time.Value == 0
             || time > seen.Time
-            || kind > ValueKind.Element
+            || kind > ValueKind.Counter
             || has > HasAll
             || (index == actors && IsListed(table, seen.Actor))
         )
@@ -207,7 +207,7 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
     /// <summary>The length of the value, whose bytes come last of the version's.</summary>
     public int ValueLength { get; init; }
 
-    /// <summary>True for a last write if it, or a version before it, belongs to a collection.</summary>
+    /// <summary>True for a last write if it, or a version before it, belongs to a collection or is a counter.</summary>
     internal bool MeetsCollection { get; init; }
 
     /// <summary>True if readers see the version at this time: it is no tombstone, and has not expired.</summary>

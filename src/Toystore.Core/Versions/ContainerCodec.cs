@@ -296,7 +296,7 @@ public static partial class ContainerCodec
         var kind = (ValueKind)span[at + 8];
         var has = span[at + 9];
         at += 10;
-        if (kind > ValueKind.Element || has > HasAll)
+        if (kind > ValueKind.Counter || has > HasAll)
         {
             return false;
         }

@@ -18,6 +18,9 @@ public enum ValueKind : byte
 
     /// <summary>An element of a collection, under a key that no client sees. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
     Element = 3,
+
+    /// <summary>A number with what was added to it without a strict quorum. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    Counter = 4,
 }
 
 /// <summary>One live value of a key, with the dot of its write. Immutable: a dot names the same content everywhere and forever.</summary>

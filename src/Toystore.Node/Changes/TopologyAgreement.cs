@@ -334,7 +334,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
                 string.Join(" ", differences)
                     + (
                         isTooEarly
-                            ? " The policy `replace` comes into force once the cluster's upgrade is finished: `toystore cluster upgrade --finish`."
+                            ? " The policies `replace` and `counters` come into force once the cluster's upgrade is finished: `toystore cluster upgrade --finish`."
                             : ""
                     )
             );

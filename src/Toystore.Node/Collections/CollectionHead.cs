@@ -42,7 +42,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         var heads = new List<CollectionHead>();
         foreach (var sibling in container.Siblings)
         {
-            if (sibling.Kind == ValueKind.Bytes)
+            if (sibling.Kind is ValueKind.Bytes or ValueKind.Counter)
             {
                 heads.Clear();
             }

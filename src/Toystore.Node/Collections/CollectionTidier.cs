@@ -67,7 +67,7 @@ internal sealed class CollectionTidier(
             {
                 await Task.Delay(BetweenLooks, parts.Time, _stopping.Token);
                 _pausedAt = parts.Time.GetTimestamp();
-                if (floors.IsLoaded && parts.Store.Level >= ClusterLevel.OfCollections)
+                if (floors.IsLoaded && parts.Cluster.Now.Topology.Level.Number >= ClusterLevel.OfCollections)
                 {
                     await LookAsync();
                 }

@@ -82,14 +82,9 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
             }
         }
 
-        var own = OwnAsync(cluster, key);
+        var own = coordinator.ReadOwnAsync(cluster, key);
         return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) ? (await own, Certainty.Alone) : null;
     }
-
-    private async Task<Container> OwnAsync(ClusterSnapshot cluster, Key key) =>
-        cluster.Owns(Slot.Of(key))
-            ? (await parts.Replica.ReadAsync(key, CancellationToken.None)).Container
-            : await parts.HintStore.ReadAsync(key, CancellationToken.None);
 
     private async ValueTask<CachedCollection?> LoadAsync(
         ClusterSnapshot cluster,

@@ -11,19 +11,19 @@ internal static class StoreCommands
     private static readonly FrozenDictionary<string, StoreCommand> Table = (
         (StoreCommand[])
             [
-                .. StringCommands.All,
+                .. In("string", StringCommands.All),
                 .. KeyCommands.All,
-                .. HashCommands.All,
-                .. SetCommands.All,
-                .. ListCommands.All,
-                .. SortedSetCommands.All,
-                .. GeoCommands.All,
+                .. In("hash", HashCommands.All),
+                .. In("set", SetCommands.All),
+                .. In("list", ListCommands.All),
+                .. In("sorted-set", SortedSetCommands.All),
+                .. In("geo", GeoCommands.All),
                 .. SortCommand.All,
-                .. BitCommands.All,
-                .. SubsequenceCommand.All,
-                .. HyperLogLogCommands.All,
-                .. Streams.StreamCommands.All,
-                .. Scripts.EvalCommands.All,
+                .. In("bitmap", BitCommands.All),
+                .. In("string", SubsequenceCommand.All),
+                .. In("hyperloglog", HyperLogLogCommands.All),
+                .. In("stream", Streams.StreamCommands.All),
+                .. In("scripting", Scripts.EvalCommands.All),
                 .. NodeCommands.All,
             ]
     ).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
@@ -43,4 +43,7 @@ internal static class StoreCommands
             ? command
             : null;
     }
+
+    private static IEnumerable<StoreCommand> In(string group, IEnumerable<StoreCommand> commands) =>
+        commands.Select(command => command with { Group = group });
 }

@@ -27,6 +27,9 @@ internal sealed record CoordinationParts(
     /// <summary>The measure of the time that clients' requests take, which limits background work.</summary>
     public Foreground Foreground { get; init; } = new(Time);
 
+    /// <summary>The source of random numbers.</summary>
+    public required NodeRandom Random { get; init; }
+
     /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 

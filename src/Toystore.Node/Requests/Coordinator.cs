@@ -364,12 +364,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var (value, result, problem) = update.ApplyTo(values.Length == 0 ? null : values[0], now);
         if (result is null)
         {
-            return new WriteOutcome.NotDone(
-                problem,
-                problem == NotDoneReason.NotANumber
-                    ? "The value that is there is no number that could be added to."
-                    : "The sum would be out of range."
-            );
+            return CannotAdd(problem);
         }
 
         if (value?.Bytes.Length > parts.Limits.ValueBytesMax)
@@ -392,15 +387,17 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             };
         }
 
-        var outcome = await SpreadAsync(
-            request with
-            {
-                Value = value,
-            },
-            new ClientWrite(value, current.Context, request.IsLastWrite, null, default) { MadeOf = current.Context }
-        );
+        var outcome = await SpreadAsync(request with { Value = value }, StepOver(current, value, request.IsLastWrite, UnixTime.From(now)));
         return outcome is WriteOutcome.Done done ? done with { Update = result } : outcome;
     }
+
+    private static WriteOutcome.NotDone CannotAdd(NotDoneReason problem) =>
+        new(
+            problem,
+            problem == NotDoneReason.NotANumber
+                ? "The value that is there is no number that could be added to."
+                : "The sum would be out of range."
+        );
 
     // The number of owners that a last write asks for the last one before it.
     private static int AskedBefore(Quorums quorums, int? w) => Math.Max(quorums.Overlap ? quorums.Covering : 1, w ?? quorums.Writes);

@@ -25,7 +25,17 @@ internal sealed partial class Router
         var slot = Slot.Of(key);
         if (options.DependsOnValue)
         {
-            return await WriteAtFirstOwnerAsync(snapshot, slot, key, value, options, deadline);
+            // The step may have used up its time on finding that the owners are away.
+            var stepped = await WriteAtFirstOwnerAsync(snapshot, slot, key, value, options, deadline);
+            return stepped is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
+                ? await coordinator.CountAsync(
+                    snapshot,
+                    key,
+                    options.Update!,
+                    options,
+                    Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time)
+                )
+                : stepped;
         }
 
         WriteOutcome? refused = null;
@@ -41,6 +51,10 @@ internal sealed partial class Router
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
         return await ForwardWriteAsync(snapshot, slot, key, value, options, deadline, refused);
     }
+
+    private static bool MayCount(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
+        options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
+        && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
     private static bool IsUnwritable(WriteOutcome outcome) =>
         outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };

@@ -36,7 +36,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             options = options with { Policy = ConflictPolicy.Siblings }; // shows the same values, and every release knows it
         }
 
-        if ((Problem(key) ?? Problem(options.Timeout)) is { } problem)
+        if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout)) is { } problem)
         {
             return new ReadOutcome.Invalid(problem);
         }
@@ -155,7 +155,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome> AcceptWriteAsync(Key key, Value? value, WriteOptions options)
     {
-        if ((Problem(key) ?? Problem(options.Timeout) ?? Problem(value)) is { } problem)
+        if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout) ?? Problem(value)) is { } problem)
         {
             return new WriteOutcome.Invalid(problem);
         }
@@ -223,6 +223,9 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
         : ElementKeys.Has(key.Span) ? ElementKeys.Reserved
         : null;
+
+    private static string? Problem(ConflictPolicy? policy) =>
+        policy == ConflictPolicy.Counters ? "The policy `counters` is for prefixes, not for single requests: leave it out." : null;
 
     private static string? Problem(TimeSpan? timeout) =>
         timeout is not { } span || (span >= TimeSpan.FromMilliseconds(1) && span <= TimeoutMax)

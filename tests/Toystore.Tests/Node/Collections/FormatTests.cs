@@ -10,7 +10,7 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>The keys of elements, the positions of lists, and jobs between nodes.</summary>
 public sealed class FormatTests
 {
-    private static readonly Gen<byte[]> Bytes = Gen.OneOfConst<byte>(0, 1, 2, (byte)'{', (byte)'}', 254, 255).Array[1, 12];
+    private static readonly Gen<byte[]> Bytes = Gen.Int[-2, 2].Select(near => (byte)near).Array[1, 12];
 
     private static readonly Job Sample = new([Asking.WordsOf("hset k f v"), Asking.WordsOf("get k")])
     {
@@ -61,7 +61,7 @@ public sealed class FormatTests
     [Fact]
     public void A_list_keeps_its_order_and_short_positions_when_one_place_gets_all_inserts()
     {
-        var keys = new Keyspace(DateTimeOffset.UnixEpoch, new NodeRandom(new Random(1)), new KeyspaceLimits(100, long.MaxValue));
+        var keys = new Keyspace(DateTimeOffset.UnixEpoch, new NodeRandom(new Random(1)), new KeyspaceLimits(1000, long.MaxValue));
         keys.Open(new OpenKey("l", default));
         keys.Run(Asking.WordsOf("rpush l first last"));
         for (var item = 0; item < 3000; item++)

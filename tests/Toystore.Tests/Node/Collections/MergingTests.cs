@@ -56,7 +56,7 @@ public sealed class MergingTests
             await cluster.AskAsync(0, "sadd {t} a");
             var owners = cluster.OwnersOf("{t}");
             var others = Enumerable.Range(0, 5).Except(owners).ToList();
-            others.ForEach(other => Array.ForEach(owners, owner => cluster.Cut(other, owner)));
+            cluster.Part([.. others]);
             Assert.Equal(
                 ["1", "1", "1"],
                 [
@@ -85,11 +85,7 @@ public sealed class MergingTests
         await cluster.PassAsync(10);
         var owners = cluster.OwnersOf("{t}");
         int[] smaller = [owners[2], Enumerable.Range(0, 5).Except(owners).First()];
-        foreach (var other in Enumerable.Range(0, 5).Except(smaller))
-        {
-            Array.ForEach(smaller, node => cluster.Cut(node, other));
-        }
-
+        cluster.Part(smaller);
         return (owners[1], smaller[1]);
     }
 

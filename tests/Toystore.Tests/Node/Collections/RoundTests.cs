@@ -77,7 +77,7 @@ public sealed class RoundTests
             {
                 await cluster.AskAsync(0, "rpush {t} a b c");
                 await cluster.PassAsync(10);
-                cluster.Isolate(owners[0]);
+                cluster.Part(owners[0]);
                 Assert.Equal(["a", "3"], [await cluster.AskAsync(owners[1], "lpop {t}"), await cluster.AskAsync(owners[2], "rpush {t} d")]);
                 cluster.Heal();
                 Assert.Equal("[b c d]", await cluster.AskAsync(owners[0], "lpop {t} 5"));
@@ -145,7 +145,7 @@ public sealed class RoundTests
                 }
 
                 await cluster.PassAsync(600_000);
-                Assert.Equal([0, 0, 0], [await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)]);
+                Assert.Equal((0, 0, 0), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
             }
         );
 

@@ -9,6 +9,7 @@ using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Operators;
+using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
@@ -101,7 +102,7 @@ internal sealed class TestCluster
         }
 
         shape.Set?.Invoke(_options);
-        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level}", _ =>
+        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {_options.Policies.Count}", _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
@@ -197,6 +198,16 @@ internal sealed class TestCluster
     {
         Link(one, other).Rule = _ => passage;
         Link(other, one).Rule = _ => passage;
+    }
+
+    /// <summary>Parts some nodes from all others, and has each side hold the other dead, as membership does after some seconds.</summary>
+    public void Part(params int[] side)
+    {
+        foreach (var (one, other) in side.SelectMany(one => Enumerable.Range(0, Nodes.Count).Except(side).Select(other => (one, other))))
+        {
+            Cut(one, other);
+            Link(one, other).Believed = Link(other, one).Believed = PeerState.Refusing;
+        }
     }
 
     /// <summary>Cuts a node off from all others.</summary>

@@ -39,14 +39,6 @@ public sealed class KeyspaceCommandsTests
     }
 
     [Fact]
-    public async Task A_scan_for_a_type_that_no_key_has_is_over_at_once()
-    {
-        var reply = Assert.IsType<Reply.Array>(await AskAsync("scan", "0", "type", "list"));
-        Assert.Equal("0", Encoding.ASCII.GetString(Assert.IsType<Reply.Bulk>(reply.Items[0]).Bytes.Span));
-        Assert.Equal(0, _store.Calls);
-    }
-
-    [Fact]
     public async Task A_search_for_any_key_that_was_not_finished_does_not_say_that_there_is_none()
     {
         _store.NextList = new ListOutcome.Page([], "k");

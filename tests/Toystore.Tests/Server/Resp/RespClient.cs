@@ -23,6 +23,7 @@ internal sealed class RespClient : IAsyncDisposable
     private readonly Pipe _replies;
     private readonly Stream _reader;
     private readonly Task _served;
+    private readonly ConnectionContext _connection;
 
     /// <summary>A client whose network takes <paramref name="unreadBytesMax"/> bytes that it has not read; 0 for any number.</summary>
     public RespClient(Func<ConnectionContext, Task> serve, IPAddress from, int unreadBytesMax = 0)
@@ -44,7 +45,7 @@ internal sealed class RespClient : IAsyncDisposable
             RemoteEndPoint = new IPEndPoint(from, 5),
         };
         connection.ConnectionClosed.Register(() => _replies.Reader.Complete());
-        _served = serve(connection);
+        (_connection, _served) = (connection, serve(connection));
     }
 
     /// <summary>Sends a request in words that a space parts, and returns the reply.</summary>
@@ -95,6 +96,9 @@ internal sealed class RespClient : IAsyncDisposable
     }
 
     /// <summary>Closes the connection, and returns when the server has let go of it.</summary>
+    /// <summary>Closes the connection as a socket does, which the server notices without reading.</summary>
+    public void Leave() => _connection.Abort();
+
     public async ValueTask DisposeAsync()
     {
         await _requests.Writer.CompleteAsync();

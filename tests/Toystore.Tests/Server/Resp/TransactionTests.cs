@@ -30,7 +30,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await RedisServer.UntilAsync("the node has started", async () =>
             await _node.PutAsync("n", new Value("0"u8.ToArray()), cancellationToken: Cancel) is WriteOutcome.Done
         );
-        _server = new RespServer(store: _node, node: _node);
+        _server = new RespServer(store: _node, node: _node, time: TimeProvider.System);
     }
 
     public async ValueTask DisposeAsync() => await _node.DisposeAsync();
@@ -42,7 +42,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await using var other = _server.Connect();
         Assert.Equal("+OK; +QUEUED; +QUEUED", await AskAsync(client, "MULTI; INCR n; PING"));
         Assert.Equal("0", await other.AskAsync("GET n"));
-        Assert.Equal("[:1, +PONG]; 1", await AskAsync(client, "EXEC; GET n"));
+        Assert.Equal("[:1 +PONG]; 1", await AskAsync(client, "EXEC; GET n"));
     }
 
     [Theory]
@@ -73,10 +73,10 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("SET {n}w 1", "SET {n}w 1", "*-1")]
-    [InlineData("PING", "SADD {n}w a; DEL {n}w", "*-1")]
-    [InlineData("HSET {n}w f 1", "HSET {n}w g 1", "*-1")]
-    [InlineData("HSET {n}w f 1", "EXPIRE {n}w 100", "*-1")]
+    [InlineData("SET {n}w 1", "SET {n}w 1", "[]")]
+    [InlineData("PING", "SADD {n}w a; DEL {n}w", "[]")]
+    [InlineData("HSET {n}w f 1", "HSET {n}w g 1", "[]")]
+    [InlineData("HSET {n}w f 1", "EXPIRE {n}w 100", "[]")]
     [InlineData("HSET {n}w f 1", "HGETALL {n}w; HDEL {n}w g; SET {n}x 1", "[:1]")]
     public async Task EXEC_runs_only_if_nobody_has_written_a_watched_key(string before, string meanwhile, string reply)
     {
@@ -124,7 +124,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await client.SendAsync("BLPOP one two 0\r\nLLEN two\r\n");
         await UntilBlockedAsync(other, 1);
         Assert.Equal(":2", await other.AskAsync("RPUSH two a b"));
-        Assert.Equal(["[two, a]", ":1"], [await client.ReplyAsync(), await client.ReplyAsync()]);
+        Assert.Equal(["[two a]", ":1"], [await client.ReplyAsync(), await client.ReplyAsync()]);
     }
 
     [Fact]
@@ -135,10 +135,21 @@ public sealed class TransactionTests : IAsyncLifetime
         {
             await client.SendAsync("BLPOP list 0\r\n");
             await UntilBlockedAsync(other, 1);
+            client.Leave();
         }
 
         await UntilBlockedAsync(other, 0);
         Assert.Equal(":1; a", await AskAsync(other, "RPUSH list a; LPOP list"));
+    }
+
+    [Theory]
+    [InlineData("set", "[s]")]
+    [InlineData("STRING", "[n]")]
+    [InlineData("list", "[]")]
+    public async Task A_scan_returns_the_keys_of_one_type(string type, string keys)
+    {
+        await using var client = _server.Connect();
+        Assert.Equal($":2; [0 {keys}]", await AskAsync(client, $"SADD s a b; SCAN 0 TYPE {type}"));
     }
 
     [Fact]
