@@ -134,7 +134,8 @@ internal static class RedisCollections
         var costs = new List<string>();
         foreach (var load in loads)
         {
-            costs.Add(string.Create(CultureInfo.InvariantCulture, $"{load.Name} {await CostAsync(cluster, load, 1, Requests):0} µs"));
+            var cost = await CostAsync(cluster, load, 1, Requests);
+            costs.Add(string.Create(CultureInfo.InvariantCulture, $"{load.Name} {cost:0} µs"));
         }
 
         return string.Join(", ", costs);

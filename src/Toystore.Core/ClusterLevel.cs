@@ -24,7 +24,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// </summary>
     public const int OfReplacing = 3;
 
-    /// <summary>The level from which on keys may hold collections (<see cref="Versions.ValueKind.Collection"/>) and counters that merge.</summary>
+    /// <summary>
+    /// The level from which on keys may hold collections (<see cref="Versions.ValueKind.Collection"/>) and counters that merge.
+    /// </summary>
     public const int OfCollections = 4;
 
     /// <summary>The newest level that this release knows.</summary>

@@ -9,7 +9,8 @@ namespace Toystore.Core.Versions;
 /// <code>
 /// A: {x@a1} ctx{a1}         a client reads x, writes y with that context through A:  {y@a5}       ctx{a5}
 ///                           another writes z without having read, through B:         {x@a1, z@b3} ctx{a1,b3}
-/// merge                     x is in the context of the left and not alive there, so it goes; y and z had not seen each other:  {y@a5, z@b3} ctx{a5,b3}
+/// merge                     x is in the context of the left and not alive there, so it goes; y and z had not seen each other:  {y@a5,
+/// z@b3} ctx{a5,b3}
 /// </code>
 /// <para>
 /// A delete is a write, too: it replaces what it has seen with a <see cref="ValueKind.Tombstone"/>, whose dot takes part in the order of

@@ -42,7 +42,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
     public ulong? WholeUnder { get; set; }
 
-    /// <summary>The reading up to which elements may still arrive that no head accounts for (<see cref="CollectionHead.AwaitsUntil"/>).</summary>
+    /// <summary>
+    /// The reading up to which elements may still arrive that no head accounts for (<see cref="CollectionHead.AwaitsUntil"/>).
+    /// </summary>
     public HybridTime AwaitsUntil { get; set; }
 
     /// <summary>True for a collection that a command has made, until it is stored and in the cache.</summary>
@@ -61,7 +63,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     public bool Suits(CollectionHead head, ulong slotSince) =>
         since == slotSince && head.Type == collection.Type && head.Generations.AsSpan().SequenceEqual(generations);
 
-    /// <summary>Notes that the record of an element was written by somebody else. Returns false if there are too many to read them.</summary>
+    /// <summary>
+    /// Notes that the record of an element was written by somebody else. Returns false if there are too many to read them.
+    /// </summary>
     public bool NoteArrival(Key record)
     {
         lock (_lock)

@@ -11,7 +11,8 @@ namespace Toystore.Node.Collections;
 /// read of this one record says whether an owner has all elements, and a write on the other side of a partition outlasts a delete.
 /// </summary>
 /// <param name="Type">The type of the collection.</param>
-/// <param name="Generations">The random numbers of the creations whose elements show, ascending. Several, if it was created twice at once.</param>
+/// <param name="Generations">The random numbers of the creations whose elements show, ascending. Several, if it was created twice at
+/// once.</param>
 internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 {
     private const byte Format = 1;
@@ -19,7 +20,9 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>The sum of the stamps of all elements; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }
 
-    /// <summary>The reading that the floor has to reach before no more elements of earlier writes can arrive; 0 if none are awaited.</summary>
+    /// <summary>
+    /// The reading that the floor has to reach before no more elements of earlier writes can arrive; 0 if none are awaited.
+    /// </summary>
     public HybridTime AwaitsUntil { get; init; }
 
     /// <summary>The expiry, which the version of the record carries; null for never.</summary>

@@ -23,7 +23,9 @@ internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime flo
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes => [.. _heads, .. _elements, .. _deletes];
 
-    /// <summary>The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them.</summary>
+    /// <summary>
+    /// The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them.
+    /// </summary>
     public IEnumerable<PlannedWrite> Leftovers { get; private set; } = [];
 
     /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>

@@ -5,7 +5,9 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>Stores what a round has changed: as one batch that is whole at each owner that takes it, or as several if it is too large.</summary>
+/// <summary>
+/// Stores what a round has changed: as one batch that is whole at each owner that takes it, or as several if it is too large.
+/// </summary>
 internal sealed class Committer(CoordinationParts parts, Coordinator coordinator)
 {
     /// <summary>The largest number of records in a batch.</summary>
@@ -14,7 +16,9 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
     private const int BytesMax = 32 << 20;
     private const int LeftoversAtOnce = 500; // few, since clients' writes wait behind them
 
-    /// <summary>Carries out a plan. Null if nothing was stored and the commands have to run again, since a key or its slot has changed.</summary>
+    /// <summary>
+    /// Carries out a plan. Null if nothing was stored and the commands have to run again, since a key or its slot has changed.
+    /// </summary>
     public async ValueTask<WriteOutcome?> CommitAsync(ClusterSnapshot cluster, CommitPlan plan, bool isStep, Deadline deadline)
     {
         var (writes, leftovers) = (plan.Writes, plan.Leftovers.GetEnumerator());

@@ -10,7 +10,8 @@ namespace Toystore.Node.Collections;
 /// The records of one collection's elements (docs/protocols/collections.md).
 /// <code>
 /// key      the prefix of ElementKeys | 0 | name                 or, for a name of more than 512 bytes:  prefix | 1 | SHA-256 of the name
-/// value    u64 generation | u64 stamp | value                                                           ... stamp | i32 length | name | value
+/// value    u64 generation | u64 stamp | value                                                           ... stamp | i32 length | name |
+/// value
 /// </code>
 /// A stamp is a random number for each write. Their sum is the digest of the collection, known before any dot is.
 /// </summary>

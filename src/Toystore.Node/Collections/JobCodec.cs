@@ -7,7 +7,9 @@ using Toystore.Node.Commands;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>Encodes jobs and their replies, for the way between the node that a client asked and the one that runs them (docs/protocols/wire.md).</summary>
+/// <summary>
+/// Encodes jobs and their replies, for the way between the node that a client asked and the one that runs them (docs/protocols/wire.md).
+/// </summary>
 internal static class JobCodec
 {
     /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>

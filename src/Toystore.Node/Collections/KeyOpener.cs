@@ -8,10 +8,14 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.</summary>
+/// <summary>
+/// Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.
+/// </summary>
 internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator, CollectionCache cache, CollectionLoader loader)
 {
-    /// <summary>Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.</summary>
+    /// <summary>
+    /// Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.
+    /// </summary>
     public async Task<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
     {
         if (await ReadAsync(cluster, key, deadline) is not var (record, certainty))
@@ -128,13 +132,13 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
 /// <param name="key">The key.</param>
 /// <param name="found">The content that commands find.</param>
 /// <param name="record">The record of the key, which a write replaces.</param>
-/// <param name="certainty">How sure it is that nothing is missing.</param>
+/// <param name="certainty">The degree to which the key is known.</param>
 internal sealed class StoredKey(Key key, KeyContent found, Container record, Certainty certainty) : OpenKey(key, found)
 {
     /// <summary>The record of the key, which a write replaces.</summary>
     public Container Record => record;
 
-    /// <summary>How sure it is that nothing is missing.</summary>
+    /// <summary>The degree to which the key is known.</summary>
     public Certainty Certainty => certainty;
 
     /// <summary>The head in the record, expired or not; null if there is none.</summary>

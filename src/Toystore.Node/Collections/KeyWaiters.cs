@@ -2,7 +2,9 @@ using Toystore.Core;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>Those who wait at this node for a key to change, in the order in which they came. Safe to call from any thread.</summary>
+/// <summary>
+/// The requests that wait at this node for a key to change, in the order in which they came. Safe to call from any thread.
+/// </summary>
 internal sealed class KeyWaiters
 {
     private readonly Lock _lock = new(); // guards the dictionary and the lists in it

@@ -12,7 +12,9 @@ internal sealed class LocalElements(IStore store, Replica replica)
 {
     private const int PageRecords = 2048;
 
-    /// <summary>Returns the next keys of records that begin with a prefix, from a key on, and the key from which to go on; null at the end.</summary>
+    /// <summary>
+    /// Returns the next keys of records that begin with a prefix, from a key on, and the key from which to go on; null at the end.
+    /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async ValueTask<(IReadOnlyList<Key> Keys, byte[]? Next)> KeysAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from)
     {
@@ -21,7 +23,9 @@ internal sealed class LocalElements(IStore store, Replica replica)
         return (keys, keys.Count < PageRecords ? null : KeyGroups.After(keys[^1]));
     }
 
-    /// <summary>Reads the records of some keys that have an element, or may have one. Values lack their bytes unless they are wanted.</summary>
+    /// <summary>
+    /// Reads the records of some keys that have an element, or may have one. Values lack their bytes unless they are wanted.
+    /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async ValueTask<List<HeldKey>> ReadAsync(IReadOnlyList<Key> keys, bool wantsValues)
     {

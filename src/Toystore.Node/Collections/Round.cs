@@ -29,7 +29,9 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
     private bool _hasStep;
 
-    /// <summary>Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.</summary>
+    /// <summary>
+    /// Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.
+    /// </summary>
     public async ValueTask<List<Reply>[]> RunAsync(List<JobBatch> batches)
     {
         var replies = new List<Reply>[batches.Count];
@@ -47,6 +49,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
         }
         finally
         {
+            _keys.End();
             foreach (var key in _locked)
             {
                 if (!isStored && _keys.Keys.GetValueOrDefault(key) is { Changes: > 0 })

@@ -43,7 +43,9 @@ internal static class Arguments
     public static Key Key(this Words request, int index) =>
         request.TryKey(index, out var key) ? key : throw new CommandException(Errors.BadKey);
 
-    /// <summary>Returns the indexes of the keys that follow their number, which stands at <paramref name="index"/>; none if it is wrong.</summary>
+    /// <summary>
+    /// Returns the indexes of the keys that follow their number, which stands at <paramref name="index"/>; none if it is wrong.
+    /// </summary>
     public static IEnumerable<int> CountedKeys(this Words request, int index) =>
         request.TryInteger(index, out var count) && count >= 0 && count < request.Count - index
             ? Enumerable.Range(index + 1, (int)count)

@@ -90,7 +90,9 @@ internal sealed class Collection(KeyType type)
         }
     }
 
-    /// <summary>Returns the elements in an order, which is made when it is first asked for, and kept. The comparer must be a constant.</summary>
+    /// <summary>
+    /// Returns the elements in an order, which is made when it is first asked for, and kept. The comparer must be a constant.
+    /// </summary>
     public ElementOrder OrderOf(IComparer<Element> comparer)
     {
         foreach (var order in _orders)

@@ -48,7 +48,9 @@ internal sealed class Element
     /// <summary>The dot of the stored version that shows; <c>default</c> if it is not known. Commands have no use for it.</summary>
     public Dot Dot { get; set; }
 
-    /// <summary>The dots of concurrent versions that do not show, and that a removal has to cover as well; null if there are none.</summary>
+    /// <summary>
+    /// The dots of concurrent versions that do not show, and that a removal has to cover as well; null if there are none.
+    /// </summary>
     public Dot[]? EarlierDots { get; init; }
 
     /// <summary>Returns the value of a sorted set's member with this score.</summary>

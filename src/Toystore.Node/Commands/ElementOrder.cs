@@ -23,7 +23,9 @@ internal sealed class ElementOrder
     /// <summary>Returns the number of elements before one, which need not be in the collection. Takes logarithmic time.</summary>
     public int RankOf(Element element) => _tree.IndexOf(element) is var rank && rank < 0 ? ~rank : rank;
 
-    /// <summary>Returns the number of elements at the beginning of which <paramref name="isBefore"/> holds; it must hold of no later one.</summary>
+    /// <summary>
+    /// Returns the number of elements at the beginning of which <paramref name="isBefore"/> holds; it must hold of no later one.
+    /// </summary>
     public int CountWhile(Func<Element, bool> isBefore)
     {
         var (low, high) = (0, Count);
@@ -53,7 +55,9 @@ internal sealed class ElementOrder
         return range;
     }
 
-    /// <summary>Returns the ranks that two indexes of Redis enclose, for <see cref="Range"/>. Negative indexes count from the end.</summary>
+    /// <summary>
+    /// Returns the ranks that two indexes of Redis enclose, for <see cref="Range"/>. Negative indexes count from the end.
+    /// </summary>
     public (int First, int End) Between(long start, long stop)
     {
         var first = Math.Clamp(start < 0 ? start + Count : start, 0, Count);

@@ -32,7 +32,9 @@ internal interface IKeys
     /// <summary>Changes the expiry of a key of any type. Returns 1, or 0 if nothing has changed.</summary>
     ValueTask<Reply> ExpireAsync(Key key, Update.Expire expire);
 
-    /// <summary>Copies or moves a key of any type. Returns 1; 0 if the target exists and is not replaced; or <see cref="Errors.NoSuchKey"/>.</summary>
+    /// <summary>
+    /// Copies or moves a key of any type. Returns 1; 0 if the target exists and is not replaced; or <see cref="Errors.NoSuchKey"/>.
+    /// </summary>
     ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves);
 
     /// <summary>Runs the same action for many keys, some of them at a time if they have to wait.</summary>

@@ -40,10 +40,22 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         Follow(key, key.Content.Collection);
     }
 
+    /// <summary>Lets go of the collections, which outlive the keyspace and must not keep it in memory.</summary>
+    public void End()
+    {
+        foreach (var key in _open.Values)
+        {
+            key.Found.Collection?.Changing = null;
+            key.Content.Collection?.Changing = null;
+        }
+    }
+
     /// <summary>Takes a key back that no command has changed.</summary>
     public void Close(Key key) => _open.Remove(key);
 
-    /// <summary>Runs a command. If it ends with a <see cref="CommandException"/>, its changes are undone, and the error is its reply.</summary>
+    /// <summary>
+    /// Runs a command. If it ends with a <see cref="CommandException"/>, its changes are undone, and the error is its reply.
+    /// </summary>
     public Reply Run(Words request)
     {
         var mark = _journal.Count;
@@ -107,7 +119,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             ? content.String
             : throw new CommandException(Errors.WrongType);
 
-    /// <summary>Returns the collection of a key, to read or change it; null if the key does not exist. It ends with its last element.</summary>
+    /// <summary>
+    /// Returns the collection of a key, to read or change it; null if the key does not exist. It ends with its last element.
+    /// </summary>
     /// <exception cref="CommandException">The key has another type.</exception>
     public Collection? Find(Key key, KeyType type) =>
         this[key].Content is var content && content.Type == type ? content.Collection
@@ -131,7 +145,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         return Create(key, type);
     }
 
-    /// <summary>Replaces whatever a key holds by a new collection without an expiry. The key does not exist until that has an element.</summary>
+    /// <summary>
+    /// Replaces whatever a key holds by a new collection without an expiry. The key does not exist until that has an element.
+    /// </summary>
     public Collection Create(Key key, KeyType type)
     {
         if (key.Length > CollectionKeyBytesMax)

@@ -9,7 +9,9 @@ namespace Toystore.Node.Commands;
 /// </summary>
 internal static class ListPosition
 {
-    /// <summary>The length from which on a list gets new positions, in bytes. Inserting at one place again and again makes them longer.</summary>
+    /// <summary>
+    /// The length from which on a list gets new positions, in bytes. Inserting at one place again and again makes them longer.
+    /// </summary>
     public const int BytesMax = 256;
 
     private const ulong Middle = 1UL << 63;

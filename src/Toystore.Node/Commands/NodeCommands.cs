@@ -10,7 +10,9 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.version key</c>, which returns <see cref="OpenKey.Version"/>.</summary>
     public const string Version = "toy.version";
 
-    /// <summary>The command <c>toy.await key version</c>: as <see cref="Version"/>, but the reply waits a moment for another version.</summary>
+    /// <summary>
+    /// The command <c>toy.await key version</c>: as <see cref="Version"/>, but the reply waits a moment for another version.
+    /// </summary>
     public const string Await = "toy.await";
 
     /// <summary>The command <c>toy.look key</c>, whose reply <see cref="LookOf"/> reads.</summary>
@@ -25,7 +27,9 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.expire key milliseconds rule</c>: <see cref="IKeys.ExpireAsync"/>, with -1 for never.</summary>
     public const string Expire = "toy.expire";
 
-    /// <summary>The command <c>toy.settle key</c>, which writes an unsettled head anew. Returns 0 if the head was settled already.</summary>
+    /// <summary>
+    /// The command <c>toy.settle key</c>, which writes an unsettled head anew. Returns 0 if the head was settled already.
+    /// </summary>
     public const string Settle = "toy.settle";
 
     public static IEnumerable<StoreCommand> All =>

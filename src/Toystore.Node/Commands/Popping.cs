@@ -20,7 +20,9 @@ internal static class Popping
                 InTurnAsync(runner, Enumerable.Range(1, request.Count - 2).Select(key => Words.Of(request[0], request[key], 0))),
         };
 
-    /// <summary>Returns the commands <c>name numkeys key [key ...] end [COUNT count]</c> and its blocking form, such as <c>LMPOP</c>.</summary>
+    /// <summary>
+    /// Returns the commands <c>name numkeys key [key ...] end [COUNT count]</c> and its blocking form, such as <c>LMPOP</c>.
+    /// </summary>
     /// <param name="name">The name of the command that does not wait.</param>
     /// <param name="type">The type of its keys.</param>
     /// <param name="ends">The words for the lower and the upper end.</param>

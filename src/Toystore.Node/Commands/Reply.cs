@@ -68,7 +68,9 @@ internal abstract record Reply
     /// <summary>An array without order or duplicates.</summary>
     public sealed record Set(IReadOnlyList<Reply> Items) : Reply;
 
-    /// <summary>An array of pairs, given as first and second in turn. RESP3 has an array for each pair, RESP2 has them side by side.</summary>
+    /// <summary>
+    /// An array of pairs, given as first and second in turn. RESP3 has an array for each pair, RESP2 has them side by side.
+    /// </summary>
     public sealed record Pairs(IReadOnlyList<Reply> Items) : Reply;
 
     /// <summary>A truth value; 1 or 0 in RESP2.</summary>

@@ -15,7 +15,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, bool> IsStep { get; init; } = static _ => false;
 
-    /// <summary>The index of the first key among the words of a request; 0 if <see cref="FindKeys"/> has to look, or there is none.</summary>
+    /// <summary>
+    /// The index of the first key among the words of a request; 0 if <see cref="FindKeys"/> has to look, or there is none.
+    /// </summary>
     public int KeyFirst { get; init; } = 1;
 
     /// <summary>The index of the last key; -1 for the last word, -2 for the one before it.</summary>
@@ -24,7 +26,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>The distance from one key to the next, in words.</summary>
     public int KeyStep { get; init; } = 1;
 
-    /// <summary>The function that finds the indexes of all keys, if these depend on the arguments; null otherwise. Must not throw.</summary>
+    /// <summary>
+    /// The function that finds the indexes of all keys, if these depend on the arguments; null otherwise. Must not throw.
+    /// </summary>
     public Func<Words, IEnumerable<int>>? FindKeys { get; init; }
 
     /// <summary>
@@ -45,7 +49,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, TimeSpan?>? WaitsFor { get; init; }
 
-    /// <summary>The function that returns the words to run again and again in the place of a request that waits; null for its own.</summary>
+    /// <summary>
+    /// The function that returns the words to run again and again in the place of a request that waits; null for its own.
+    /// </summary>
     public Func<ICommandRunner, Words, ValueTask<Words>>? BeforeWaitingAsync { get; init; }
 
     /// <summary>The action with which any node runs a request that is alone, without the first owner; null if there is none.</summary>
@@ -54,7 +60,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>The group, as <c>COMMAND DOCS</c> names it.</summary>
     public string Group { get; init; } = "generic";
 
-    /// <summary>Who may send the command.</summary>
+    /// <summary>The callers that may send the command.</summary>
     public CommandUsers Users { get; init; }
 
     /// <summary>Returns a command that only reads its first argument's key.</summary>
@@ -74,7 +80,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public static StoreCommand ReadsAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         new(name, arity, (keys, request) => Whole(run(keys, request))) { RunAnywhereAsync = run };
 
-    /// <summary>Returns a command that writes, with an action for any <see cref="IKeys"/>. It is a step unless it only sets or deletes.</summary>
+    /// <summary>
+    /// Returns a command that writes, with an action for any <see cref="IKeys"/>. It is a step unless it only sets or deletes.
+    /// </summary>
     public static StoreCommand WritesAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         ReadsAnywhere(name, arity, run) with
         {
@@ -109,7 +117,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     }
 }
 
-/// <summary>Those who may send a command.</summary>
+/// <summary>The callers that may send a command.</summary>
 internal enum CommandUsers
 {
     /// <summary>Clients and scripts.</summary>

@@ -77,7 +77,9 @@ internal sealed partial class Replica
     /// <returns>The outcome of the write; null if there was nothing to do, or if the record cannot be judged now.</returns>
     public ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins) => SweepAsync(key, lastWriteWins, null);
 
-    /// <summary>Sweeps the record of an element, and removes the versions below the floor that belong to a collection which has ended.</summary>
+    /// <summary>
+    /// Sweeps the record of an element, and removes the versions below the floor that belong to a collection which has ended.
+    /// </summary>
     public ValueTask<StoreWrite?> PurgeAsync(Key key, Predicate<Sibling> isOrphan) => SweepAsync(key, lastWriteWins: false, isOrphan);
 
     private async ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins, Predicate<Sibling>? isOrphan)

@@ -86,8 +86,8 @@ internal sealed partial class Replica(
         ChangeAsync(StoreKey.Data(key), write with { Permit = permit }, durability);
 
     /// <summary>
-    /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal. <paramref name="isKnown"/>:
-    /// true if nobody has to be told (<see cref="CollectionChanged"/>) of the elements.
+    /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal.
+    /// <paramref name="isKnown"/>: true if nobody has to be told (<see cref="CollectionChanged"/>) of the elements.
     /// </summary>
     public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, bool isKnown) =>
         ChangeTogetherAsync(

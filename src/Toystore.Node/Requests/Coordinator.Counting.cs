@@ -77,6 +77,13 @@ internal sealed partial class Coordinator
     {
         var (cluster, key, third) = (request.Cluster, request.Key, Deadline.After(request.Deadline.Remaining(parts.Time) / 3, parts.Time));
         var reading = await _reader.ReadAsync(cluster, key, request.Quorums.Reads, sloppy: true, third, CancellationToken.None);
+        if (reading.Container is null && !cluster.Owns(request.Slot))
+        {
+            // The count that one owner has makes a better reply than none.
+            var soon = Deadline.After(request.Deadline.Remaining(parts.Time) / 3, parts.Time);
+            reading = await _reader.ReadAsync(cluster, key, 1, sloppy: false, soon, CancellationToken.None);
+        }
+
         var own = ReadOwnAsync(cluster, key);
         if (!await Alarm.EndsBeforeAsync(own, request.Deadline, parts.Wheel))
         {

@@ -50,11 +50,15 @@ internal sealed class Claims
         return false;
     }
 
-    /// <summary>Returns the form of a command that spares a request the wait, as for <c>EXPIRE</c> after <c>HSET</c>; otherwise the command.</summary>
+    /// <summary>
+    /// Returns the form of a command that spares a request the wait, as for <c>EXPIRE</c> after <c>HSET</c>; otherwise the command.
+    /// </summary>
     public Command FormOf(Command command, RespRequest request) =>
         command.Queued is { } queued && Clashes(command, request) && !Clashes(queued, request) ? queued : command;
 
-    /// <summary>Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.</summary>
+    /// <summary>
+    /// Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.
+    /// </summary>
     public void Add(Command command, RespRequest request, bool isPostponed = false)
     {
         _hasWrites |= command.Writes;

@@ -4,7 +4,9 @@ using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>The door's side of the commands about keys (<see cref="StoreCommands"/>), most of which the first owner of their slot runs.</summary>
+/// <summary>
+/// The door's side of the commands about keys (<see cref="StoreCommands"/>), most of which the first owner of their slot runs.
+/// </summary>
 /// <param name="node">The node; null if the door stands in front of another store, which has only strings.</param>
 internal sealed class OwnerCommands(ToystoreNode? node)
 {

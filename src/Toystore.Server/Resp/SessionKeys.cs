@@ -84,7 +84,9 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     }
 
     /// <inheritdoc/>
-    /// <remarks>The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.</remarks>
+    /// <remarks>
+    /// The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.
+    /// </remarks>
     public async ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves)
     {
         var (value, problem) = await GetAsync(from);

@@ -38,7 +38,9 @@ internal static partial class RedisComparison
         }
     }
 
-    /// <summary>Returns an array of strings with its items in order, <paramref name="together"/> at a time. Other replies stay as they are.</summary>
+    /// <summary>
+    /// Returns an array of strings with its items in order, <paramref name="together"/> at a time. Other replies stay as they are.
+    /// </summary>
     public static string Sorted(string reply, int together = 1)
     {
         if (reply[0] is not ('*' or '~' or '%'))

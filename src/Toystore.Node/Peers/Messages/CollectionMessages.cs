@@ -9,7 +9,8 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Brings new writes of different keys in one slot to an owner, which stores all of them or none. Answered as one <see cref="Store"/> is.
+    /// Brings new writes of different keys in one slot to an owner, which stores all of them or none. Answered as one <see cref="Store"/>
+    /// is.
     /// </summary>
     public sealed record StoreTogether(Store[] Each) : PeerRequest
     {
