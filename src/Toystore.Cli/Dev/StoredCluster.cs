@@ -54,8 +54,12 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
                 new ToystoreHttpOptions { Nodes = [new Uri($"http://{cluster.Members[0].Http}")], RingInterval = null }
             );
             await WriteAsync(client, cancellationToken);
+            await AskAsync(StoredCollections.Writes, cancellationToken);
             NodeProcess.Kill(nodes["n3"]);
             await MissAsync(client, cancellationToken);
+            await AskAsync(StoredCollections.Missed, cancellationToken);
+            var replies = await AskAsync(StoredCollections.Reads, cancellationToken);
+            DurableFile.Write(Path.Combine(layout.Root, StoredCollections.Expected), JsonSerializer.Serialize(replies, Options) + "\n");
             NodeProcess.Kill(nodes["n2"]);
         }
         finally
@@ -69,6 +73,9 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
             .Select(each => new StoredKey(each.Key.Span.ToArray(), [.. each.Value.Select(StoredValue.Of)]));
         DurableFile.Write(Path.Combine(layout.Root, Expected), JsonSerializer.Serialize(keys, Options) + "\n");
     }
+
+    private Task<Dictionary<string, string>> AskAsync(IEnumerable<string> requests, CancellationToken cancellationToken) =>
+        StoredCollections.AskAsync(cluster.Members[0].Redis!, requests, cancellationToken);
 
     // Writes while all nodes are up.
     private async Task WriteAsync(IToystore store, CancellationToken cancellationToken)

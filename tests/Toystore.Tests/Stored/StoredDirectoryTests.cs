@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -7,6 +9,8 @@ using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
+using Toystore.Node.Commands;
+using Toystore.Server.Resp;
 using Toystore.Storage;
 using Toystore.Tests.Client;
 using Toystore.Tests.Storage.Redis;
@@ -56,6 +60,11 @@ public sealed class StoredDirectoryTests : IDisposable
         )!;
         Assert.True(expected.Count > 200);
         await cluster.ShowAllAsync(expected, new ReadOptions { Timeout = TimeSpan.FromSeconds(30) });
+        if (level >= ClusterLevel.OfCollections)
+        {
+            var replies = await File.ReadAllBytesAsync(Path.Combine(_copy, StoredCollections.Expected), Cancel);
+            await cluster.ReplyAsync(JsonSerializer.Deserialize<Dictionary<string, string>>(replies)!);
+        }
 
         // What n3 missed the others have kept for it.
         await RedisServer.UntilAsync("all hints have been passed on", async () =>
@@ -196,6 +205,21 @@ public sealed class StoredDirectoryTests : IDisposable
                     };
                     Assert.True(shown is not null && key.IsShownBy(shown, DateTimeOffset.UtcNow), $"{Key.From(key.Key)}: {read}");
                 }
+            }
+        }
+
+        public async Task ReplyAsync(Dictionary<string, string> expected)
+        {
+            Assert.NotEmpty(expected);
+            foreach (var (request, reply) in expected)
+            {
+                var found = new ArrayBufferWriter<byte>();
+                ReplyWriter.Write(
+                    found,
+                    await Nodes[2].CommandsFor(writes: false, out _)!.RunAsync(Words.Of(request.Split(' '))),
+                    version: 2
+                );
+                Assert.Equal(reply, Encoding.ASCII.GetString(found.WrittenSpan));
             }
         }
 

@@ -72,9 +72,9 @@ public sealed class RecordGlanceTests
         foreach (var sibling in container.Siblings)
         {
             var now = sibling.ExpiresAt ?? default;
-            Assert.Equal(container.Siblings.ToArray().Any(any => any.IsVisible(now)), glance.ShowsAt(now));
+            Assert.Equal(container.Siblings.ToArray().Any(any => any.Kind != ValueKind.Element && any.IsVisible(now)), glance.ShowsAt(now));
             Assert.Equal(
-                container.Siblings.ToArray().Any(any => any.IsVisible(new UnixTime(now.Milliseconds - 1))),
+                container.Siblings.ToArray().Any(any => any.Kind != ValueKind.Element && any.IsVisible(new UnixTime(now.Milliseconds - 1))),
                 glance.ShowsAt(new UnixTime(now.Milliseconds - 1))
             );
         }

@@ -119,7 +119,7 @@ public sealed class ContainerCodecTests
     [InlineData(One + "01" + "00" + "0000000000000000" + "000000", "a dot with no reading")]
     [InlineData(One + "01" + "00" + "0600000000000000" + "000000", "a live dot that the context does not cover")]
     [InlineData(One + "01" + "01" + "0500000000000000" + "000000", "an actor that is not in the table")]
-    [InlineData(One + "01" + "00" + "0500000000000000" + "020000", "an unknown kind")]
+    [InlineData(One + "01" + "00" + "0500000000000000" + "050000", "an unknown kind")]
     [InlineData(One + "01" + "00" + "0500000000000000" + "000800", "an unknown field")]
     [InlineData(One + "01" + "00" + "0500000000000000" + "01000161", "a tombstone with a value")]
     [InlineData(One + "01" + "00" + "0500000000000000" + "0102016100", "a tombstone with a content type")]

@@ -61,7 +61,7 @@ internal static class PeerGen
 
     private static readonly Gen<ReadOptions> ReadOptions = Gen.Select(
         MaybeValue(Gen.Int),
-        MaybeValue(Gen.Enum<ConflictPolicy>()),
+        MaybeValue(Gen.Enum<ConflictPolicy>().Where(policy => policy != ConflictPolicy.Counters)),
         MaybeValue(Span),
         MaybeValue(Gen.Bool),
         (r, policy, timeout, sloppy) =>
@@ -83,7 +83,7 @@ internal static class PeerGen
     private static readonly Gen<WriteOptions> WriteOptions = Gen.Select(
         MaybeValue(Token),
         MaybeValue(Gen.Int),
-        MaybeValue(Gen.Enum<ConflictPolicy>()),
+        MaybeValue(Gen.Enum<ConflictPolicy>().Where(policy => policy != ConflictPolicy.Counters)),
         Maybe(Preconditions),
         MaybeValue(Gen.Guid),
         MaybeValue(Gen.Enum<WriteDurability>()),

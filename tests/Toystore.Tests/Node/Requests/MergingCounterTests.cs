@@ -81,6 +81,28 @@ public sealed class MergingCounterTests
             Assert.Equal(NotDoneReason.Unavailable, refused.Reason);
         });
 
+    [Fact]
+    public void The_stored_form_of_a_counter_stays_as_it_is()
+    {
+        var share = new CounterShare(Id: 1, new UnixTime(2), Count: 3, Total: 4)
+        {
+            TakenCount = 1,
+            Taken = 1,
+            TakenAt = new HybridTime(5),
+        };
+        var bytes = new MergingCounter(new HybridTime(6), TestCluster.Value("70"), [share]).ToValue().Bytes;
+        Assert.Equal(
+            "01 0600000000000000 01 01 0100000000000000 02 03 04000000000000000000000000000000 01 01000000000000000000000000000000 0500000000000000 3730".Replace(
+                " ",
+                "",
+                StringComparison.Ordinal
+            ),
+            Convert.ToHexString(bytes.Span)
+        );
+        var stored = Container.Empty.Put(new Sibling(new Dot(default, new HybridTime(9)), bytes, kind: ValueKind.Counter), default);
+        Assert.Equal("73"u8, MergingCounter.Of(stored, default).Shown!.Value.Bytes.Span);
+    }
+
     private static async Task<string> AddAsync(TestCluster cluster, int node, long amount) =>
         Encoding.ASCII.GetString(
             Assert.IsType<WriteOutcome.Done>(await cluster[node].UpdateAsync(Hits, new Update.Add(amount))).Update!.Value!.Value.Bytes.Span

@@ -304,7 +304,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("writer", "toystore 4 x 7", "newer Toystore")]
+    [InlineData("writer", "toystore 99 x 7", "newer Toystore")]
     [InlineData("data:16384", "x", "is not of this store")]
     [InlineData("hints:7", "x", "is not of this store")]
     public async Task What_is_not_of_this_store_is_refused_and_left_alone(string name, string value, string problem)
