@@ -1,11 +1,14 @@
+using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
+using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
 /// <summary>
-/// A queue for each slot, whose items are worked on in batches, one batch at a time. An item that finds its slot idle begins at once, on
-/// the caller's thread; those that come meanwhile make the next batch. The callers bound the number of items.
+/// A queue for each slot, whose items are worked on in batches, one batch at a time. An item that finds its slot idle begins on the
+/// caller's thread, with those that arrive in the same round of its socket loop; later ones make the next batch. The callers bound the
+/// number of items.
 /// </summary>
 /// <typeparam name="TItem">The work.</typeparam>
 /// <typeparam name="TResult">The result of an item.</typeparam>
@@ -16,30 +19,32 @@ internal sealed class SlotQueues<TItem, TResult>(Func<Slot, List<TItem>, ValueTa
 
     // Guards the dictionary and the queues in it. A slot in the dictionary is being worked on.
     private readonly Lock _lock = new();
-    private readonly Dictionary<Slot, Queue<Waiting>?> _busy = [];
+    private readonly Dictionary<Slot, Queue<Waiting>> _busy = [];
 
     /// <summary>Adds an item, and returns its result.</summary>
     public Task<TResult> RunAsync(Slot slot, TItem item)
     {
         var waiting = new Waiting(item);
+        bool isFirst;
         lock (_lock)
         {
-            if (_busy.TryGetValue(slot, out var queue))
-            {
-                (queue ?? (_busy[slot] = new Queue<Waiting>())).Enqueue(waiting);
-                return waiting.Task;
-            }
-
-            _busy.Add(slot, null);
+            ref var queue = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out var isBusy);
+            (queue ??= new Queue<Waiting>()).Enqueue(waiting);
+            isFirst = !isBusy;
         }
 
-        _ = WorkAsync(slot, [waiting]);
+        if (isFirst)
+        {
+            _ = WorkAsync(slot);
+        }
+
         return waiting.Task;
     }
 
-    private async Unawaited WorkAsync(Slot slot, List<Waiting> first)
+    private async Unawaited WorkAsync(Slot slot)
     {
-        for (var batch = first; batch is not null; )
+        await SocketLoop.EndOfRound;
+        while (Next(slot) is { } batch)
         {
             TResult[]? results = null;
             Exception? mistake = null;
@@ -56,8 +61,6 @@ internal sealed class SlotQueues<TItem, TResult>(Func<Slot, List<TItem>, ValueTa
             {
                 _ = results is null ? batch[index].TrySetException(mistake!) : batch[index].TrySetResult(results[index]);
             }
-
-            batch = Next(slot);
         }
     }
 

@@ -9,11 +9,15 @@ namespace Toystore.Server.Resp;
 internal static class ReplyWriter
 {
     private const int NumberBytesMax = 20;
+    private const int SmallBytesMax = 256;
 
     public static void Write(IBufferWriter<byte> to, Reply reply, int version)
     {
         switch (reply)
         {
+            case Reply.Bulk({ Length: <= SmallBytesMax } small):
+                WriteSmallBulk(to, small.Span);
+                break;
             case Reply.Bulk(var bytes):
                 Head(to, '$', bytes.Length);
                 to.Write(bytes.Span);
@@ -93,7 +97,7 @@ internal static class ReplyWriter
     public static void WriteBulkHead(IBufferWriter<byte> to, int length) => Head(to, '$', length);
 
     /// <summary>Writes a bulk string that is small enough to be written in one piece.</summary>
-    public static void WriteSmallBulk(ArrayBufferWriter<byte> to, ReadOnlySpan<byte> bytes)
+    public static void WriteSmallBulk(IBufferWriter<byte> to, ReadOnlySpan<byte> bytes)
     {
         var span = to.GetSpan(NumberBytesMax + bytes.Length + 5);
         var at = Head(span, '$', bytes.Length);
