@@ -11,6 +11,7 @@ namespace Toystore.EndToEnd.Programs;
 public sealed class ProgramTests : RealProcessTests
 {
     private const int RoundsPerStage = 3;
+    private const int LeadMax = 4; // rounds ahead of the slowest program, so that the quick ones leave the processors to the nodes
 
     [Fact]
     public async Task Programs_for_redis_go_on_and_lose_nothing_while_a_node_is_killed_and_comes_back()
@@ -110,6 +111,11 @@ public sealed class ProgramTests : RealProcessTests
                 "the program has done its rounds",
                 async () =>
                 {
+                    if (!change.IsCompleted && run.Rounds >= runs.Min(other => other.Rounds) + LeadMax)
+                    {
+                        return false;
+                    }
+
                     left -= change.IsCompleted ? 1 : 0;
                     await run.Scenario.RoundAsync(run.Rounds);
                     run.Rounds++;
