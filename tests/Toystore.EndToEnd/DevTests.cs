@@ -1,5 +1,8 @@
+using System.Net;
+using System.Text.Json;
 using Toystore.Client;
 using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd;
 
@@ -89,6 +92,8 @@ public sealed class DevTests : LocalClusterTests
         (await ToystoreAsync("put", "key", "right", "--node", members[4].Http)).Expect(0);
         Assert.Equal("left", (await ToystoreAsync("get", "key", "--node", members[1].Http)).Expect(0).Output);
         Assert.Equal("right", (await ToystoreAsync("get", "key", "--node", members[2].Http)).Expect(0).Output);
+        await AddToCollectionsAsync(node: 0, "left");
+        await AddToCollectionsAsync(node: 4, "right");
 
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
         await HoldsAsync(0, "n3", "alive");
@@ -97,6 +102,11 @@ public sealed class DevTests : LocalClusterTests
         var both = (await ToystoreAsync("get", "key", "--all", "--node", members[1].Http)).Expect(0).Output;
         Assert.Contains("left", both, StringComparison.Ordinal);
         Assert.Contains("right", both, StringComparison.Ordinal);
+        for (var node = 0; node < members.Count; node++)
+        {
+            await ShowsBothSidesAsync(node);
+        }
+
         dev.Interrupt();
         (await dev.EndAsync(Cancel)).Expect(0);
     }
@@ -200,5 +210,43 @@ public sealed class DevTests : LocalClusterTests
         {
             return false;
         }
+    }
+
+    // Eight slots, whose owners the cut parts in different ways.
+    private static IEnumerable<string> Tags => Enumerable.Range(0, 8).Select(tag => $"{{{tag}}}");
+
+    private async Task AddToCollectionsAsync(int node, string side)
+    {
+        using var redis = await RawRedis.ConnectAsync(RedisPortOf(node), Cancel);
+        foreach (var tag in Tags)
+        {
+            string[] requests =
+            [
+                $"SADD {tag}set {side}",
+                $"HSET {tag}hash {side} 1",
+                $"ZADD {tag}sorted 1 {side}",
+                $"RPUSH {tag}list {side}",
+            ];
+            Assert.All(requests, request => Assert.Equal(":1\r\n", redis.Ask(request.Split(' '))));
+        }
+    }
+
+    private async Task ShowsBothSidesAsync(int node)
+    {
+        using var redis = await RawRedis.ConnectAsync(RedisPortOf(node), Cancel);
+        var reads = Tags.SelectMany(tag =>
+            (string[])[$"SMEMBERS {tag}set", $"HKEYS {tag}hash", $"ZRANGE {tag}sorted 0 -1", $"LRANGE {tag}list 0 -1"]
+        );
+        await Patience.UntilAsync(
+            $"n{node + 1} shows what both sides have added",
+            () => reads.All(read => RedisComparison.Sorted(redis.Ask(read.Split(' '))) == "*2\r\n$4\r\nleft\r\n$5\r\nright\r\n"),
+            Cancel
+        );
+    }
+
+    private int RedisPortOf(int node)
+    {
+        using var cluster = JsonDocument.Parse(File.ReadAllText(Path.Combine(Data, "cluster.json")));
+        return IPEndPoint.Parse(cluster.RootElement.GetProperty("members")[node].GetProperty("redis").GetString()!).Port;
     }
 }

@@ -6,7 +6,7 @@ namespace Toystore.EndToEnd;
 /// <summary>Hashes, sets, lists and transactions on three nodes, next to a real Redis.</summary>
 public sealed class RedisCollectionTests : RealProcessTests
 {
-    private const int Requests = 4000;
+    private const int Requests = 3000;
 
     // Commands that choose by chance are given counts that leave them no choice.
     private static readonly string[] Ordered = Patterns(

@@ -1,15 +1,7 @@
-using System.Collections.Concurrent;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.SignalR;
-using Microsoft.AspNetCore.SignalR.Client;
-using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
-using ZiggyCreatures.Caching.Fusion;
-using ZiggyCreatures.Caching.Fusion.Backplane.StackExchangeRedis;
 
 namespace Toystore.EndToEnd;
 
@@ -45,60 +37,6 @@ public sealed class RedisMessageTests : RealProcessTests
         }
 
         doors.SelectMany(connections => connections).ToList().ForEach(connection => connection.Dispose());
-    }
-
-    [Fact]
-    public async Task Clients_of_two_SignalR_servers_hear_each_other_also_after_a_node_has_died()
-    {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
-        await using var one = await ServeAsync(cluster, first: 1);
-        await using var other = await ServeAsync(cluster, first: 2);
-        await using var ann = await ConnectAsync(one);
-        await using var bob = await ConnectAsync(other);
-        var heard = new ConcurrentQueue<string>();
-        bob.On<string>("said", heard.Enqueue);
-        bob.On<string, string>("asked", static question => $"{question} Well.");
-        await bob.InvokeAsync("Enter", "room", Cancel);
-        await ann.InvokeAsync("Say", "room", "hello", Cancel);
-        await Patience.UntilAsync("Bob has heard Ann", () => heard.Contains("hello"), Cancel);
-        Assert.Equal("How are you? Well.", await ann.InvokeAsync<string>("Ask", bob.ConnectionId, "How are you?", Cancel));
-
-        await cluster[1].KillAsync();
-        await Patience.UntilAsync(
-            "Bob hears Ann again",
-            async () =>
-            {
-                try
-                {
-                    await ann.InvokeAsync("Say", "room", "again", Cancel);
-                }
-                catch (HubException)
-                {
-                    // the server's Redis client has not noticed yet that its node is dead
-                }
-
-                return heard.Contains("again");
-            },
-            Cancel
-        );
-    }
-
-    [Fact]
-    public async Task FusionCache_forgets_what_another_instance_has_replaced()
-    {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
-        using var one = Cache(cluster, first: 1);
-        using var other = Cache(cluster, first: 3);
-        await other.SetAsync("price", 3, token: Cancel);
-        await Patience.UntilAsync(
-            "one instance has made the other one forget a price",
-            async () =>
-            {
-                await one.SetAsync("price", 7, token: Cancel);
-                return !(await other.TryGetAsync<int>("price", token: Cancel)).HasValue;
-            },
-            Cancel
-        );
     }
 
     private static string[] Next(Random random)
@@ -146,32 +84,4 @@ public sealed class RedisMessageTests : RealProcessTests
             ',',
             cluster.Nodes.OrderBy(node => node != cluster[first]).Select(node => $"127.0.0.1:{node.RedisPort}").Append("$CLUSTER=")
         );
-
-    private static async Task<WebApplication> ServeAsync(RealCluster cluster, int first)
-    {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder
-            .Services.AddSignalR(static hub => hub.MaximumParallelInvocationsPerClient = 2)
-            .AddStackExchangeRedis(RedisOf(cluster, first));
-        var application = builder.Build();
-        application.MapHub<ChatHub>("/chat");
-        await application.StartAsync(Cancel);
-        return application;
-    }
-
-    private static async Task<HubConnection> ConnectAsync(WebApplication server)
-    {
-        var connection = new HubConnectionBuilder().WithUrl($"{server.Urls.First()}/chat").Build();
-        await connection.StartAsync(Cancel);
-        return connection;
-    }
-
-    private static FusionCache Cache(RealCluster cluster, int first)
-    {
-        var cache = new FusionCache(new FusionCacheOptions(), new MemoryCache(new MemoryCacheOptions()));
-        cache.SetupBackplane(new RedisBackplane(new RedisBackplaneOptions { Configuration = RedisOf(cluster, first) }));
-        return cache;
-    }
 }

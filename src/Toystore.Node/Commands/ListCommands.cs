@@ -213,7 +213,7 @@ internal static class ListCommands
         }) with
         {
             KeyLast = 2,
-            WaitsFor = waits ? request => request.Timeout(arity - 1) : null,
+            WaitsFor = waits ? request => (endsOf(request), Timeout: request.Timeout(arity - 1)).Timeout : null, // the ends are checked first
             AcrossSlotsAsync = (runner, request) => MoveAsync(runner, request, endsOf(request)),
         };
 

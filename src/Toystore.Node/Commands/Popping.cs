@@ -34,7 +34,7 @@ internal static class Popping
         Func<Collection, bool, long, Reply> pop
     )
     {
-        return [Form(name, counted: 1), Form($"b{name}", counted: 2) with { WaitsFor = static request => request.Timeout(1) }];
+        return [Form(name, counted: 1), Form($"b{name}", counted: 2) with { WaitsFor = TimeoutOf }];
 
         StoreCommand Form(string called, int counted) =>
             StoreCommand.Steps(called, -3 - counted, (keys, request) => Run(keys, request, counted)) with
@@ -48,6 +48,13 @@ internal static class Popping
                     return InTurnAsync(runner, request.CountedKeys(counted).Select(key => Words.Of([name, 1, request[key], .. rest])));
                 },
             };
+
+        // Redis reports wrong options before a wrong timeout.
+        TimeSpan? TimeoutOf(Words request)
+        {
+            ReadOptions(request, counted: 2, ends);
+            return request.Timeout(1);
+        }
 
         Reply Run(Keyspace keys, Words request, int counted)
         {
