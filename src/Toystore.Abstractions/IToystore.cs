@@ -38,6 +38,38 @@ public interface IToystore
     /// Returns the keys that have a value, one page at a time, in the order of the store or by name (<see cref="ListOptions.Order"/>).
     /// </summary>
     ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns a page of a collection's elements, or one of them (<see cref="ElementReadOptions.Name"/>), with the type, the size and the
+    /// expiry of the collection. Calls for elements use the cluster's quorums, durability and timeout.
+    /// </summary>
+    ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementReadOutcome.Invalid(ElementRules.NotOffered));
+
+    /// <summary>
+    /// Writes 1 to <see cref="ElementReadOptions.LimitMax"/> elements in one step, and creates the collection if the key holds nothing.
+    /// Each takes the place of the element with its name. What both sides of a partition add is merged.
+    /// </summary>
+    ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementWriteOutcome.Invalid(ElementRules.NotOffered));
+
+    /// <summary>
+    /// Removes the elements with these names, 1 to <see cref="ElementReadOptions.LimitMax"/>, in one step. A collection ends with its last
+    /// element; <see cref="DeleteAsync"/> deletes all of it.
+    /// </summary>
+    ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementWriteOutcome.Invalid(ElementRules.NotOffered));
 }
 
 /// <summary>A value with its metadata.</summary>

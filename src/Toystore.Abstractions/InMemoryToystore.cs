@@ -6,16 +6,16 @@ namespace Toystore;
 
 /// <summary>
 /// A store in the memory of this process, for unit tests. It behaves like a healthy cluster, with concurrent values, contexts,
-/// preconditions and expiry. Its data end with the process. Safe to call from any thread.
+/// preconditions, expiry and collections. Its data end with the process. Safe to call from any thread.
 /// </summary>
 /// <param name="time">The clock for expiry; the system's clock if null.</param>
 /// <param name="policy">The policy for concurrent writes, unless a call names another one.</param>
-public sealed class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings) : IToystore
+public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings) : IToystore
 {
     private static readonly ClusterId Cluster = new(new Guid("746f7973-746f-4265-a06d-656d6f727921"));
 
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private readonly Lock _lock = new(); // guards the clock and the containers
+    private readonly Lock _lock = new(); // guards the clock, the containers and the collections
     private readonly HybridClock _clock = new(new ActorId(new NodeId(1), 1), default, TimeSpan.Zero);
     private readonly Dictionary<Key, Container> _containers = [];
 
@@ -24,6 +24,11 @@ public sealed class InMemoryToystore(TimeProvider? time = null, ConflictPolicy p
     {
         cancellationToken.ThrowIfCancellationRequested();
         var container = Held(key);
+        if (Presentation.HeadOf(container, Now) is not null)
+        {
+            return new(new ReadOutcome.Invalid(Presentation.HoldsCollection));
+        }
+
         var values = Presentation.Values(container, options?.Policy ?? policy, Now);
         return new ValueTask<ReadOutcome>(
             values.Length > 0
@@ -149,6 +154,11 @@ public sealed class InMemoryToystore(TimeProvider? time = null, ConflictPolicy p
         )
         {
             return new WriteOutcome.PreconditionFailed(Token(key, held.Context));
+        }
+
+        if (options.Update is not null && Presentation.HeadOf(held, Now) is not null)
+        {
+            return new WriteOutcome.Invalid(Presentation.HoldsCollection);
         }
 
         var values = Presentation.Values(held, options.Policy ?? policy, Now);

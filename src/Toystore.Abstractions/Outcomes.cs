@@ -33,7 +33,7 @@ public abstract record ReadOutcome
     /// <summary>The request is invalid; <paramref name="Problem"/> says why, and what would be valid.</summary>
     public sealed record Invalid(string Problem) : ReadOutcome
     {
-        /// <summary>True if the key holds a collection, which has no single value.</summary>
+        /// <summary>True if the key holds a collection, which has no single value: see <see cref="IToystore.GetElementsAsync"/>.</summary>
         public bool IsCollection => Problem == Presentation.HoldsCollection;
     }
 }

@@ -37,6 +37,10 @@ internal static class OutcomeSentences
             ReadOutcome.NotFound => ("Not found: the key has no value.", ExitCode.NotFound),
             ReadOutcome.Unavailable unavailable => ($"Unavailable: {unavailable.Detail}", ExitCode.Unavailable),
             ReadOutcome.Overloaded overloaded => (Overloaded(overloaded.RetryAfter), ExitCode.Unavailable),
+            ReadOutcome.Invalid { IsCollection: true } => (
+                "The key holds a collection, which has no single value: see it with toystore get KEY --elements.",
+                ExitCode.Usage
+            ),
             ReadOutcome.Invalid invalid => (invalid.Problem, ExitCode.Usage),
             _ => throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "No such outcome."),
         };

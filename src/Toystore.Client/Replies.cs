@@ -48,6 +48,10 @@ internal static class Replies
                 StandIns = StandIns(answer),
             },
             404 when answer.IsOurs => new ReadOutcome.NotFound(answer.Context) { StandIns = StandIns(answer) },
+            409 when answer.Problem.Name == ElementCalls.WrongType => new ReadOutcome.Invalid(Presentation.HoldsCollection)
+            {
+                StandIns = StandIns(answer),
+            },
             429 => new ReadOutcome.Overloaded(answer.RetryAfter),
             200 or 300 or 404 => new ReadOutcome.Invalid(NotOurs(answer)),
             >= 500 => new ReadOutcome.Unavailable(answer.Problem.Needed ?? 0, answer.Problem.Got ?? 0, answer.Detail),
@@ -62,6 +66,7 @@ internal static class Replies
                 StandIns = StandIns(answer),
             },
             412 => new WriteOutcome.PreconditionFailed(answer.Context),
+            409 when answer.Problem.Name == ElementCalls.WrongType => new WriteOutcome.Invalid(Presentation.HoldsCollection),
             409 => new WriteOutcome.NotDone(NotDoneReason.TooManySiblings, answer.Detail),
             413 => new WriteOutcome.NotDone(NotDoneReason.TooLarge, answer.Detail),
             429 => new WriteOutcome.NotDone(NotDoneReason.Overloaded, answer.Detail),

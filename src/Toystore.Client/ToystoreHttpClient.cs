@@ -102,6 +102,60 @@ public sealed class ToystoreHttpClient
     }
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// Calls for elements take as long as a listing may, since the owner may have to read the collection from its disk first.
+    /// </remarks>
+    public async ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        ElementRules.Check(options ??= new ElementReadOptions()) is { } problem
+            ? new ElementReadOutcome.Invalid(problem)
+            : ElementCalls.OfRead(
+                await _sender.SendAsync(
+                    node => ElementCalls.Get(node, key, options),
+                    repeatable: true,
+                    _options.ListTimeout,
+                    cancellationToken,
+                    _map.OwnersOf(key)
+                )
+            );
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        options ??= new ElementWriteOptions();
+        if (ElementRules.Check(type, elements, options) is { } problem)
+        {
+            return new(new ElementWriteOutcome.Invalid(problem));
+        }
+
+        var page = new ElementReadOutcome.Page(type, elements.Count, elements, null)
+        {
+            ExpiresAt = options.ExpiresAt,
+            IsRaw = options.IsRaw,
+        };
+        return WriteAsync(options.Replaces ? HttpMethod.Put : HttpMethod.Post, key, ElementJson.Of(page, isWrite: true), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) =>
+        ElementRules.Check(names.Count) is { } problem
+            ? new(new ElementWriteOutcome.Invalid(problem))
+            : WriteAsync(HttpMethod.Delete, key, ElementJson.OfNames(names), cancellationToken);
+
+    /// <inheritdoc/>
     /// <exception cref="ClusterUnreachableException">No node answered.</exception>
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>
         AskAsync("/v1/cluster/status", Wire.Default.ClusterStatus, cancellationToken);
@@ -245,6 +299,22 @@ public sealed class ToystoreHttpClient
             )
         );
     }
+
+    private async ValueTask<ElementWriteOutcome> WriteAsync(
+        HttpMethod method,
+        Key key,
+        ReadOnlyMemory<byte> body,
+        CancellationToken cancellationToken
+    ) =>
+        ElementCalls.OfWrite(
+            await _sender.SendAsync(
+                node => ElementCalls.Write(node, method, key, body, _options.AnnouncedBytesMin),
+                repeatable: false,
+                _options.ListTimeout,
+                cancellationToken,
+                _map.OwnersOf(key)
+            )
+        );
 
     private async ValueTask<T> AskAsync<T>(
         string target,

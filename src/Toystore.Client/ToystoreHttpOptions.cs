@@ -25,7 +25,8 @@ public sealed record ToystoreHttpOptions
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The time limit of a page of keys whose options name none, and of operators' orders to the cluster. 15 s by default.
+    /// The time limit of a page of keys whose options name none, of calls for elements, and of operators' orders to the cluster. 15 s by
+    /// default.
     /// </summary>
     public TimeSpan ListTimeout { get; init; } = TimeSpan.FromSeconds(15);
 

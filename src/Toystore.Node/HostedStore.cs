@@ -44,6 +44,29 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
         Elsewhere(Store.ListAsync(options, cancellationToken));
 
+    /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => Elsewhere(Store.GetElementsAsync(key, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => Elsewhere(Store.AddElementsAsync(key, type, elements, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => Elsewhere(Store.RemoveElementsAsync(key, names, cancellationToken));
+
     private static ValueTask<T> Elsewhere<T>(ValueTask<T> calling) => calling.IsCompleted ? calling : GoOnAsync(calling);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

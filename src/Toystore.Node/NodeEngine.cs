@@ -51,11 +51,12 @@ internal sealed class NodeEngine : IAsyncDisposable
         _operators = new OperatorParts(_basis, _copies, _healing, Membership, Peers);
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
+        Store = _requests.Observed(new CollectionStore(_requests.Router, _collections.Commands), _basis.Self);
         _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, Membership);
     }
 
     /// <summary>The applications' interface to the cluster.</summary>
-    public IToystore Store => _requests.Store;
+    public IToystore Store { get; }
 
     /// <summary>Runs Redis commands on collections, transactions and scripts.</summary>
     public CommandRouter Commands => _collections.Commands;

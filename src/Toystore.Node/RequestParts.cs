@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -39,7 +40,6 @@ internal sealed class RequestParts
         _metrics = seams.Meter is null
             ? null
             : new RequestMetrics(seams.Meter, () => Router.Underway, basis.Options.RequestsMax, basis.Counters);
-        Store = new ObservedStore(Router, _metrics, basis.Self, seams.Time);
     }
 
     public CoordinationParts Coordination { get; }
@@ -53,8 +53,8 @@ internal sealed class RequestParts
 
     public Router Router { get; }
 
-    /// <summary>The applications' interface to the cluster.</summary>
-    public IToystore Store { get; }
+    /// <summary>Returns a store whose requests are measured and traced as those of this node's clients.</summary>
+    public IToystore Observed(IToystore store, NodeId self) => new ObservedStore(store, _metrics, self, Coordination.Time);
 
     /// <summary>Returns a batch for requests that a client sends together: <paramref name="last"/>, if it belongs to this node.</summary>
     public RequestBatch BatchAfter(RequestBatch? last) =>

@@ -60,26 +60,68 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
             cancellationToken
         );
 
-    // Retries a write that was not done: a node that has just started may not have met the other owners yet.
-    private async ValueTask<WriteOutcome> WriteAsync(
+    /// <inheritdoc/>
+    public async ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await WaitAsync(timeout, cancellationToken);
+        return await node.GetElementsAsync(key, options, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => WriteAsync(_ => node.AddElementsAsync(key, type, elements, options, cancellationToken), IsUnavailable, timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => WriteAsync(_ => node.RemoveElementsAsync(key, names, cancellationToken), IsUnavailable, timeout, cancellationToken);
+
+    private static bool IsUnavailable(ElementWriteOutcome outcome) =>
+        outcome is ElementWriteOutcome.NotDone { Reason: NotDoneReason.Unavailable };
+
+    private ValueTask<WriteOutcome> WriteAsync(
         Func<WriteOptions, ValueTask<WriteOutcome>> write,
         WriteOptions? options,
         CancellationToken cancellationToken
+    ) =>
+        WriteAsync(
+            left => write((options ?? new()) with { Timeout = left }),
+            static outcome => outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable },
+            options?.Timeout ?? timeout,
+            cancellationToken
+        );
+
+    // Retries a write that was not done: a node that has just started may not have met the other owners yet.
+    private async ValueTask<T> WriteAsync<T>(
+        Func<TimeSpan, ValueTask<T>> write,
+        Func<T, bool> isUnavailable,
+        TimeSpan limit,
+        CancellationToken cancellationToken
     )
     {
-        var (began, limit, isEarly) = (time.GetTimestamp(), options?.Timeout ?? timeout, !node.Settled.IsCompleted);
-        var within = (options ?? new()) with { Timeout = await WaitAsync(limit, cancellationToken) };
+        var (began, isEarly) = (time.GetTimestamp(), !node.Settled.IsCompleted);
+        var left = await WaitAsync(limit, cancellationToken);
         while (true)
         {
-            var outcome = await write(within);
-            var left = limit - time.GetElapsedTime(began) - BetweenTries;
-            if (!isEarly || left < Least || outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
+            var outcome = await write(left);
+            left = limit - time.GetElapsedTime(began) - BetweenTries;
+            if (!isEarly || left < Least || !isUnavailable(outcome))
             {
                 return outcome;
             }
 
             await Task.Delay(BetweenTries, time, cancellationToken);
-            within = within with { Timeout = left };
         }
     }
 

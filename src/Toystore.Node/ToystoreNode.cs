@@ -370,6 +370,29 @@ public sealed class ToystoreNode
         Store.ListAsync(options, cancellationToken);
 
     /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => Store.GetElementsAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => Writes.AddElementsAsync(key, type, elements, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => Writes.RemoveElementsAsync(key, names, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) => View.StatusAsync(cancellationToken);
 
     /// <inheritdoc/>

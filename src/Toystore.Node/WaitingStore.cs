@@ -36,5 +36,28 @@ internal sealed class WaitingStore(string problem) : IToystore
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
         new(new ListOutcome.Unavailable(problem));
 
+    /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementReadOutcome.Unavailable(problem));
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, problem));
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => new(new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, problem));
+
     private ValueTask<WriteOutcome> NotDone() => new(new WriteOutcome.NotDone(NotDoneReason.Unavailable, problem));
 }

@@ -51,6 +51,29 @@ internal sealed class SpacedValues(IToystore store, TimeProvider time, Func<Key,
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
         store.ListAsync(options, cancellationToken);
 
+    /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => store.GetElementsAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => store.AddElementsAsync(key, type, elements, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => store.RemoveElementsAsync(key, names, cancellationToken);
+
     private async ValueTask<ReadOutcome> GetLargeAsync(Key key, int bytes, ReadOptions? options, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();

@@ -10,6 +10,17 @@ namespace Toystore.EndToEnd;
 public sealed class StoreContractTests : RealProcessTests
 {
     [Fact]
+    public Task A_store_in_memory_keeps_the_contract_for_collections() => ElementContract.CheckAsync(new InMemoryToystore());
+
+    [Fact]
+    public async Task A_client_keeps_the_contract_for_collections()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(2) { Durability = "os" });
+        using var client = cluster[1].Connect();
+        await ElementContract.CheckAsync(client);
+    }
+
+    [Fact]
     public async Task A_node_in_this_process_keeps_the_contract()
     {
         var builder = Host.CreateApplicationBuilder();
@@ -25,6 +36,7 @@ public sealed class StoreContractTests : RealProcessTests
         var view = host.Services.GetRequiredService<IClusterView>();
         await Patience.UntilAsync("the node is ready", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
         await StoreContract.CheckAsync(host.Services.GetRequiredService<IToystore>());
+        await ElementContract.CheckAsync(host.Services.GetRequiredService<IToystore>());
         await host.StopAsync(Cancel);
     }
 

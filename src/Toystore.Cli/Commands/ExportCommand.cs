@@ -27,7 +27,7 @@ internal static class ExportCommand
         );
         var command = new Command(
             "export",
-            "Write values to files. A key's / separates directories; parts that no file can be named, or that lead out of DIR, are percent-encoded."
+            "Write values and collections to files. A key's / separates directories; parts that no file can be named, or that lead out of DIR, are percent-encoded."
         )
         {
             directory,

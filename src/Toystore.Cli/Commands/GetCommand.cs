@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Toystore.Client;
 using Toystore.Core;
 
 namespace Toystore.Cli.Commands;
@@ -20,15 +21,24 @@ internal static class GetCommand
             Description =
                 "Show all values where several were written without having seen each other, the last write last, and the context that replaces them. Without it several values are exit code 6.",
         };
+        var elements = new Option<bool>("--elements")
+        {
+            Description = "Show the elements of a hash, a set, a sorted set, a list or a stream: one a line, as JSON.",
+        };
         var r = RequestChoices.R();
         var sloppy = RequestChoices.Sloppy();
         var policy = RequestChoices.Policy("lww shows the last write only, whatever else there is. [default: as the cluster is set up]");
-        var command = new Command("get", "Read a value.") { output, all, r, sloppy, policy };
+        var command = new Command("get", "Read a value, or the elements of a collection.") { output, all, elements, r, sloppy, policy };
         key.AddTo(command);
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
             var name = key.Get(parsed);
+            if (parsed.GetValue(elements))
+            {
+                return await PrintElementsAsync(terminal, client, name, parsed.GetValue(output), cancellationToken);
+            }
+
             var options = new ReadOptions
             {
                 R = parsed.GetValue(r),
@@ -66,6 +76,40 @@ internal static class GetCommand
             return ExitCode.Done;
         });
         return command;
+    }
+
+    private static async Task<int> PrintElementsAsync(
+        Terminal terminal,
+        ToystoreHttpClient client,
+        Key key,
+        FileInfo? file,
+        CancellationToken cancellationToken
+    )
+    {
+        var outcome = await client.GetElementsAsync(key, null, cancellationToken);
+        if (outcome is ElementReadOutcome.Page)
+        {
+            await using var stream = new BufferedStream(file is null ? terminal.OpenOutput() : file.Create());
+            while (outcome is ElementReadOutcome.Page page)
+            {
+                foreach (var element in page.Elements)
+                {
+                    await stream.WriteAsync(ElementJson.Of(element, page.Type), cancellationToken);
+                    stream.WriteByte((byte)'\n');
+                }
+
+                if (page.Next is null)
+                {
+                    return ExitCode.Done;
+                }
+
+                outcome = await client.GetElementsAsync(key, new ElementReadOptions { After = page.Next }, cancellationToken);
+            }
+        }
+
+        var (sentence, exitCode) = OutcomeSentences.Of(outcome.AsFailure());
+        await terminal.Error.WriteLineAsync(sentence);
+        return exitCode;
     }
 
     private static async Task PrintOneAsync(Terminal terminal, Value value, FileInfo? file, CancellationToken cancellationToken)

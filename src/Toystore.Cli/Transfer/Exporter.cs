@@ -7,14 +7,14 @@ using Toystore.Storage;
 namespace Toystore.Cli.Transfer;
 
 /// <summary>
-/// Writes values to files below a directory, and never outside it: names that would lead out are escaped, and links on the way are refused.
-/// A file appears under its name completely or not at all. At the end all files are synced to the disk.
+/// Writes values and collections to files below a directory, and never outside it: names that would lead out are escaped, and links on the
+/// way are refused. A file appears under its name completely or not at all. At the end all files are synced to the disk.
 /// </summary>
 internal sealed class Exporter(IToystore store, TransferOptions options, Random random, TimeProvider time, Tally tally)
 {
     private const int PageKeys = 1000;
 
-    private readonly Backoff _backoff = new(options.RetryFor, random);
+    private readonly Retries _retries = new(new Backoff(options.RetryFor, random), time, tally);
     private readonly ConcurrentDictionary<string, bool> _written = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _safe = new(StringComparer.Ordinal);
     private int _names;
@@ -30,13 +30,18 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         Key? after = null;
         do
         {
-            var outcome = await ListAsync(
-                new ListOptions
-                {
-                    Prefix = prefix,
-                    After = after,
-                    Limit = PageKeys,
-                },
+            var outcome = await _retries.RunAsync(
+                () =>
+                    store.ListAsync(
+                        new ListOptions
+                        {
+                            Prefix = prefix,
+                            After = after,
+                            Limit = PageKeys,
+                        },
+                        cancellationToken
+                    ),
+                static outcome => outcome is ListOutcome.Unavailable or ListOutcome.Overloaded,
                 cancellationToken
             );
             if (outcome is not ListOutcome.Page page)
@@ -74,17 +79,31 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
             return;
         }
 
-        if (!_written.TryAdd(path, true))
-        {
-            tally.Failed(shown, $"another key has the file {path} already");
-            return;
-        }
-
-        var outcome = await ReadAsync(key, cancellationToken);
+        var outcome = await _retries.RunAsync(
+            () => store.GetAsync(key, Reads, cancellationToken),
+            static outcome => outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded,
+            cancellationToken
+        );
         switch (outcome)
         {
             case ReadOutcome.Found { Values: [var value] }:
-                await WriteAsync(shown, path, value, escaped, cancellationToken);
+                if (CollectionFile.Is(path, value.Bytes.Span))
+                {
+                    // Under its own name this value would be imported as a collection.
+                    (path, escaped) = ($"{path[..^CollectionFile.Suffix.Length]}%2E{CollectionFile.Suffix[1..]}", true);
+                }
+
+                await WriteAsync(shown, path, escaped, async file =>
+                {
+                    await file.WriteAsync(value.Bytes, cancellationToken);
+                    return true;
+                });
+                break;
+            case ReadOutcome.Invalid { IsCollection: true }:
+                var header = CollectionFile.HeaderOf(escaped ? key.Memory[skip..] : default);
+                await WriteAsync(shown, path + CollectionFile.Suffix, escaped, file =>
+                    CopyAsync(key, shown, header, file, cancellationToken)
+                );
                 break;
             case ReadOutcome.Found { Values.Count: var count }:
                 tally.Failed(
@@ -103,8 +122,46 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
     /// <summary>The options of the reads, such as the policy for keys with several values.</summary>
     public ReadOptions Reads { get; init; } = new();
 
-    private async Task WriteAsync(string shown, string path, Value value, bool escaped, CancellationToken cancellationToken)
+    // Returns false if the collection was deleted meanwhile, or has failed.
+    private async Task<bool> CopyAsync(Key key, string shown, ReadOnlyMemory<byte> header, Stream file, CancellationToken cancellationToken)
     {
+        await CollectionFile.WriteAsync(file, header, cancellationToken);
+        ElementReadOutcome.Page? last = null;
+        do
+        {
+            var outcome = await _retries.RunAsync(
+                () => store.GetElementsAsync(key, new ElementReadOptions { After = last?.Next, IsRaw = true }, cancellationToken),
+                static outcome => outcome is ElementReadOutcome.Unavailable or ElementReadOutcome.Overloaded,
+                cancellationToken
+            );
+            switch (outcome)
+            {
+                case ElementReadOutcome.Page page when page.Type == (last ?? page).Type:
+                    await CollectionFile.WriteAsync(file, ElementJson.Of(last = page), cancellationToken);
+                    break;
+                case ElementReadOutcome.NotFound:
+                    return false;
+                case ElementReadOutcome.Page or ElementReadOutcome.Invalid { IsWrongType: true }:
+                    tally.Failed(shown, "it was replaced by another type while it was read: export it again");
+                    return false;
+                default:
+                    tally.Failed(shown, OutcomeSentences.Of(outcome.AsFailure()).Sentence);
+                    return false;
+            }
+        } while (last.Next is not null);
+
+        return true;
+    }
+
+    // The file is kept if `fill` returns true.
+    private async Task WriteAsync(string shown, string path, bool escaped, Func<Stream, Task<bool>> fill)
+    {
+        if (!_written.TryAdd(path, true))
+        {
+            tally.Failed(shown, $"another key has the file {path} already");
+            return;
+        }
+
         var target = Path.Combine(options.Directory, path);
         var directory = Path.GetDirectoryName(target)!;
         var temporary = Path.Combine(
@@ -120,9 +177,20 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
             }
 
             Directory.CreateDirectory(directory);
-            await File.WriteAllBytesAsync(temporary, value.Bytes, cancellationToken);
+            long? bytes;
+            await using (var file = File.Create(temporary))
+            {
+                bytes = await fill(file) ? file.Position : null;
+            }
+
+            if (bytes is null)
+            {
+                Forget(temporary);
+                return;
+            }
+
             File.Move(temporary, target, overwrite: true);
-            tally.Done(value.Bytes.Length);
+            tally.Done(bytes.Value);
             if (escaped)
             {
                 tally.Renamed(shown, path);
@@ -164,44 +232,6 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The failure that led here is the one to report.
-        }
-    }
-
-    private async Task<ReadOutcome> ReadAsync(Key key, CancellationToken cancellationToken)
-    {
-        var begun = time.GetTimestamp();
-        for (var tries = 1; ; tries++)
-        {
-            var outcome = await store.GetAsync(key, Reads, cancellationToken);
-            if (
-                outcome is not (ReadOutcome.Unavailable or ReadOutcome.Overloaded)
-                || _backoff.Next(tries, time.GetElapsedTime(begun)) is not { } wait
-            )
-            {
-                return outcome;
-            }
-
-            tally.Retried();
-            await Task.Delay(wait, time, cancellationToken);
-        }
-    }
-
-    private async Task<ListOutcome> ListAsync(ListOptions page, CancellationToken cancellationToken)
-    {
-        var begun = time.GetTimestamp();
-        for (var tries = 1; ; tries++)
-        {
-            var outcome = await store.ListAsync(page, cancellationToken);
-            if (
-                outcome is not (ListOutcome.Unavailable or ListOutcome.Overloaded)
-                || _backoff.Next(tries, time.GetElapsedTime(begun)) is not { } wait
-            )
-            {
-                return outcome;
-            }
-
-            tally.Retried();
-            await Task.Delay(wait, time, cancellationToken);
         }
     }
 }

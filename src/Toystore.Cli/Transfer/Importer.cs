@@ -5,14 +5,15 @@ namespace Toystore.Cli.Transfer;
 
 /// <summary>
 /// Writes the files below a directory into the store. A write that failed for the moment, or whose outcome is unknown, is retried under the
-/// same request id, so that it counts as one write however often it arrives.
+/// same request id, so that it counts as one write however often it arrives. The file of a collection is written page by
+/// page. Its elements have names, so they too can be sent twice.
 /// </summary>
 internal sealed class Importer(IToystore store, TransferOptions options, WriteOptions writes, Random random, TimeProvider time, Tally tally)
 {
     /// <summary>The size limit of a file. No cluster takes a larger value; the limit of the cluster itself is lower.</summary>
     private const long FileBytesMax = 1L << 30;
 
-    private readonly Backoff _backoff = new(options.RetryFor, random);
+    private readonly Retries _retries = new(new Backoff(options.RetryFor, random), time, tally);
 
     /// <summary>
     /// Returns the files to import, as paths relative to the directory. Links are skipped, because they may lead anywhere, even in circles;
@@ -105,30 +106,73 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
 
     private async Task ImportAsync(string file, CancellationToken cancellationToken)
     {
+        try
+        {
+            var path = Path.Combine(options.Directory, file);
+            await (
+                CollectionFile.IsAt(path)
+                    ? ImportCollectionAsync(file, path, cancellationToken)
+                    : ImportValueAsync(file, path, cancellationToken)
+            );
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            tally.Failed(file, e.Message);
+        }
+    }
+
+    // The file is read twice, so that a damaged one replaces nothing.
+    private async Task ImportCollectionAsync(string file, string path, CancellationToken cancellationToken)
+    {
+        var expiresAt = (await PagesAsync(file, path, cancellationToken).LastAsync(cancellationToken)).Page.ExpiresAt;
+        var isFirst = true;
+        await foreach (var (key, page) in PagesAsync(file, path, cancellationToken).Where(static each => each.Page.Elements.Count > 0))
+        {
+            var how = new ElementWriteOptions
+            {
+                Replaces = isFirst,
+                ExpiresAt = expiresAt,
+                IsRaw = page.IsRaw,
+            };
+            var outcome = await _retries.RunAsync(
+                () => store.AddElementsAsync(key, page.Type, page.Elements, how, cancellationToken),
+                static outcome => outcome is not ElementWriteOutcome.Done && MayHelp(outcome.AsFailure()),
+                cancellationToken
+            );
+            if (outcome is not ElementWriteOutcome.Done)
+            {
+                var rest = isFirst ? "" : " The key holds only a part of the collection: import it again.";
+                tally.Failed(file, OutcomeSentences.Of(outcome.AsFailure()).Sentence + rest);
+                return;
+            }
+
+            isFirst = false;
+        }
+
+        tally.Done(new FileInfo(path).Length);
+    }
+
+    private IAsyncEnumerable<(Key Key, ElementReadOutcome.Page Page)> PagesAsync(
+        string file,
+        string path,
+        CancellationToken cancellationToken
+    ) => CollectionFile.PagesAsync(path, options.Prefix, file, cancellationToken);
+
+    private async Task ImportValueAsync(string file, string path, CancellationToken cancellationToken)
+    {
         if (FileNames.KeyOf(options.Prefix, file) is not { } key)
         {
             tally.Failed(file, $"with the prefix its path is longer than the {Key.BytesMax} bytes of a key");
             return;
         }
 
-        byte[] bytes;
-        try
+        if (new FileInfo(path).Length > FileBytesMax)
         {
-            var path = Path.Combine(options.Directory, file);
-            if (new FileInfo(path).Length > FileBytesMax)
-            {
-                tally.Failed(file, "it is larger than any value can be (1 GiB)");
-                return;
-            }
-
-            bytes = await File.ReadAllBytesAsync(path, cancellationToken);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            tally.Failed(file, e.Message);
+            tally.Failed(file, "it is larger than any value can be (1 GiB)");
             return;
         }
 
+        var bytes = await File.ReadAllBytesAsync(path, cancellationToken);
         var outcome = await WriteAsync(key, bytes, cancellationToken);
         if (outcome is WriteOutcome.Done)
         {
@@ -140,27 +184,23 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
     }
 
-    private async Task<WriteOutcome> WriteAsync(Key key, byte[] bytes, CancellationToken cancellationToken)
+    private Task<WriteOutcome> WriteAsync(Key key, byte[] bytes, CancellationToken cancellationToken)
     {
         var named = writes with { RequestId = Seeds.NewGuid() };
-        var begun = time.GetTimestamp();
-        for (var tries = 1; ; tries++)
+        return _retries.RunAsync(PutAsync, MayHelp, cancellationToken);
+
+        async ValueTask<WriteOutcome> PutAsync()
         {
             var outcome = await store.PutAsync(key, new Value(bytes), named, cancellationToken);
-            var mayHelp =
-                outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
-            if (!mayHelp || _backoff.Next(tries, time.GetElapsedTime(begun)) is not { } wait)
-            {
-                return outcome;
-            }
-
             if (outcome is WriteOutcome.Unknown { Context: { } seen })
             {
                 named = named with { Context = seen }; // so that the retry replaces nothing newer
             }
 
-            tally.Retried();
-            await Task.Delay(wait, time, cancellationToken);
+            return outcome;
         }
     }
+
+    private static bool MayHelp(WriteOutcome outcome) =>
+        outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
 }

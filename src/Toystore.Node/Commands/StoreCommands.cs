@@ -25,6 +25,7 @@ internal static class StoreCommands
                 .. In("stream", Streams.StreamCommands.All),
                 .. In("scripting", Scripts.EvalCommands.All),
                 .. NodeCommands.All,
+                .. ElementCommands.All,
             ]
     ).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
 

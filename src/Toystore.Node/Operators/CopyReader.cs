@@ -3,6 +3,8 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
@@ -83,10 +85,13 @@ internal sealed class CopyReader(Func<ClusterSnapshot> cluster, Replica replica,
                     sibling.Dot.ToString(),
                     sibling.Dot.Time.Physical.ToDateTimeOffset(),
                     sibling.Kind == ValueKind.Tombstone,
-                    sibling.Value.Length,
+                    sibling.Kind == ValueKind.Collection ? 0 : sibling.Value.Length,
                     sibling.ContentType,
                     sibling.ExpiresAt?.ToDateTimeOffset()
                 )
+                {
+                    Collection = CollectionHead.Read(sibling)?.Type.Name(),
+                }
             );
         }
 

@@ -50,6 +50,29 @@ internal sealed class ObservedStore(IToystore store, RequestMetrics? metrics, No
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
         IsWanted ? ListKeysAsync(options, cancellationToken) : store.ListAsync(options, cancellationToken);
 
+    /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Asked.GetElements, key, () => store.GetElementsAsync(key, options, cancellationToken), ErrorOf);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Asked.AddElements, key, () => store.AddElementsAsync(key, type, elements, options, cancellationToken), ErrorOf);
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Asked.RemoveElements, key, () => store.RemoveElementsAsync(key, names, cancellationToken), ErrorOf);
+
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<ReadOutcome> ReadAsync(Key key, ReadOptions? options, CancellationToken cancellationToken)
     {
@@ -121,6 +144,28 @@ internal sealed class ObservedStore(IToystore store, RequestMetrics? metrics, No
         }
     }
 
+    private async ValueTask<T> ObserveAsync<T>(string operation, Key key, Func<ValueTask<T>> call, Func<T, string?> errorOf)
+    {
+        if (!IsWanted)
+        {
+            return await call();
+        }
+
+        using var span = Spans.OfRequest(operation, self, key);
+        var began = time.GetTimestamp();
+        var error = "cancelled";
+        try
+        {
+            var outcome = await call();
+            error = errorOf(outcome);
+            return outcome;
+        }
+        finally
+        {
+            End(span, operation, began, error);
+        }
+    }
+
     private void End(Activity? span, string operation, long began, string? error)
     {
         metrics?.Record(operation, time.GetElapsedTime(began).TotalSeconds, error);
@@ -129,6 +174,11 @@ internal sealed class ObservedStore(IToystore store, RequestMetrics? metrics, No
             span.Fail(error);
         }
     }
+
+    private static string? ErrorOf(ElementReadOutcome outcome) => outcome is ElementReadOutcome.Page ? null : ErrorOf(outcome.AsFailure());
+
+    private static string? ErrorOf(ElementWriteOutcome outcome) =>
+        outcome is ElementWriteOutcome.Done ? null : ErrorOf(outcome.AsFailure());
 
     private static string? ErrorOf(ReadOutcome outcome) =>
         outcome switch
@@ -164,5 +214,8 @@ internal sealed class ObservedStore(IToystore store, RequestMetrics? metrics, No
         public const string Delete = "delete";
         public const string Update = "update";
         public const string List = "list";
+        public const string GetElements = "get_elements";
+        public const string AddElements = "add_elements";
+        public const string RemoveElements = "remove_elements";
     }
 }

@@ -26,7 +26,11 @@ internal enum KeyEvent
 /// <param name="What">The kind of change.</param>
 /// <param name="Bytes">The total length of the key's values.</param>
 /// <param name="View">The beginning of each value, as text.</param>
-internal sealed record KeyChange(DateTimeOffset At, Key Key, KeyEvent What, long Bytes = 0, string View = "");
+internal sealed record KeyChange(DateTimeOffset At, Key Key, KeyEvent What, long Bytes = 0, string View = "")
+{
+    /// <summary>The type and the size of the collection that was written, in words; null for values.</summary>
+    public string? Collection { get; init; }
+}
 
 /// <summary>
 /// A watch on changes to keys, which lists the keys again and again: with each key, its owners report which writes they hold, whichever
@@ -178,23 +182,29 @@ internal sealed class KeyWatch(IToystore store, ReadOnlyMemory<byte> name, bool 
         var told = changes.OrderByDescending(static change => change.At).Take(ReadsMax).ToList();
         for (var i = 0; i < told.Count; i++)
         {
-            if (
-                told[i].What == KeyEvent.Written
-                && await store.GetAsync(told[i].Key, new ReadOptions { OmitsContext = true }, cancellationToken)
-                    is ReadOutcome.Found(var values, _)
-            )
-            {
-                told[i] = told[i] with
-                {
-                    Bytes = values.Sum(static value => (long)value.Bytes.Length),
-                    View = string.Join(" | ", values.Select(static value => Begin(value.Bytes))),
-                };
-            }
+            told[i] = told[i].What == KeyEvent.Written ? await WithViewAsync(told[i], cancellationToken) : told[i];
         }
 
         LeftOut += changes.Count - told.Count;
         Changes = [.. told.Concat(Changes).Take(ChangesMax)];
     }
+
+    private async Task<KeyChange> WithViewAsync(KeyChange change, CancellationToken cancellationToken) =>
+        await store.GetAsync(change.Key, new ReadOptions { OmitsContext = true }, cancellationToken) switch
+        {
+            ReadOutcome.Found(var values, _) => change with
+            {
+                Bytes = values.Sum(static value => (long)value.Bytes.Length),
+                View = string.Join(" | ", values.Select(static value => ElementText.Beginning(value.Bytes, ViewBytes))),
+            },
+            ReadOutcome.Invalid { IsCollection: true } => change with
+            {
+                Collection = await store.GetElementsAsync(change.Key, ElementText.Glance, cancellationToken) is ElementReadOutcome.Page page
+                    ? page.Type.Describe(page.Count)
+                    : "collection",
+            },
+            _ => change,
+        };
 
     // Nothing is known of keys beyond the last watched one, so they cannot count as changed.
     private static bool IsWithin(Key key, Key? last) => last is not { } end || StoreOrder.Compare(key, end) <= 0;
@@ -234,17 +244,6 @@ internal sealed class KeyWatch(IToystore store, ReadOnlyMemory<byte> name, bool 
         }
 
         return end;
-    }
-
-    private static string Begin(ReadOnlyMemory<byte> value)
-    {
-        var end = Math.Min(value.Length, ViewBytes);
-        while (end < value.Length && end > ViewBytes - 4 && (value.Span[end] & 0xc0) == 0x80)
-        {
-            end--; // no character is cut in two
-        }
-
-        return (end > 0 ? KeyName.Of(Key.From(value[..end])) : "") + (end < value.Length ? "…" : "");
     }
 
     private readonly record struct Held(IReadOnlyList<Dot> Values, DateTimeOffset At, DateTimeOffset? ExpiresAt)

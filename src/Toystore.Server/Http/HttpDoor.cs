@@ -27,6 +27,7 @@ internal sealed class HttpDoor(
 )
 {
     private readonly KeyRoutes _keys = new(store, options, rooms, time);
+    private readonly CollectionRoutes _collections = new(store, options, rooms);
     private readonly ListRoute _list = new(store);
     private readonly ClusterRoutes _cluster = new(
         cluster,
@@ -108,6 +109,12 @@ internal sealed class HttpDoor(
                 _copies?.Set(context.Response);
                 return _keys.Handle(context, target, path[5..]);
             }
+        }
+
+        if (path.StartsWith("collections/", StringComparison.Ordinal))
+        {
+            _copies?.Set(context.Response);
+            return _collections.Handle(context, target, path[12..]);
         }
 
         if (path.StartsWith("cluster/", StringComparison.Ordinal))

@@ -46,10 +46,15 @@ internal static class HttpSpans
 
     // Other methods are refused. They can be any text, and there must be few names of spans.
     private static bool IsKnown(string method) =>
-        HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsPut(method) || HttpMethods.IsDelete(method);
+        HttpMethods.IsGet(method)
+        || HttpMethods.IsHead(method)
+        || HttpMethods.IsPut(method)
+        || HttpMethods.IsPost(method)
+        || HttpMethods.IsDelete(method);
 
     private static string? RouteOf(ReadOnlySpan<char> path) =>
         path is "/v1/keys" ? "/v1/keys"
         : path.StartsWith("/v1/keys/", StringComparison.Ordinal) ? "/v1/keys/{key}"
+        : path.StartsWith("/v1/collections/", StringComparison.Ordinal) ? "/v1/collections/{key}"
         : null;
 }

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Toystore.Core;
 
@@ -14,7 +13,6 @@ internal sealed class ListRoute(IToystore store)
     private static readonly JsonEncodedText Keys = JsonEncodedText.Encode("keys");
     private static readonly JsonEncodedText Prefixes = JsonEncodedText.Encode("prefixes");
     private static readonly JsonEncodedText Next = JsonEncodedText.Encode("next");
-    private static readonly JsonEncodedText Base64 = JsonEncodedText.Encode("base64");
 
     public ValueTask Handle(HttpContext context, Target target)
     {
@@ -158,24 +156,9 @@ internal sealed class ListRoute(IToystore store)
         json.WriteStartArray(name);
         foreach (var key in keys)
         {
-            Write(json, key.Span);
+            ElementJson.WriteBytes(json, key.Span);
         }
 
         json.WriteEndArray();
-    }
-
-    // U+0000 is legal in JSON, but many parsers end a text there, so a key that contains it is written in base64.
-    private static void Write(Utf8JsonWriter json, ReadOnlySpan<byte> key)
-    {
-        if (Utf8.IsValid(key) && !key.Contains((byte)0))
-        {
-            json.WriteStringValue(key);
-        }
-        else
-        {
-            json.WriteStartObject();
-            json.WriteBase64String(Base64, key);
-            json.WriteEndObject();
-        }
     }
 }

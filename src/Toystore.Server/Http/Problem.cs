@@ -26,6 +26,10 @@ internal sealed class Problem(string name, int status, string title, string deta
         "Nothing is stored under this key, or what was has been deleted or has expired."
     );
 
+    public static readonly Problem HoldsCollection = WrongType(
+        "The key holds a collection (a hash, a set, a sorted set, a list or a stream), which has no single value. Its elements are at /v1/collections/{key}."
+    );
+
     public static readonly Problem NoSuchPath = new(
         "no-such-path",
         404,
@@ -108,6 +112,8 @@ internal sealed class Problem(string name, int status, string title, string deta
 
     public static Problem Invalid(string detail) => new("invalid", 400, "The request makes no sense", detail);
 
+    public static Problem WrongType(string detail) => new("wrong-type", 409, "The key holds something else", detail);
+
     public static Problem BadRequest(int status, string detail) => new("bad-request", status, "The request could not be read", detail);
 
     public static Problem MethodNotAllowed(string allow) =>
@@ -139,6 +145,7 @@ internal sealed class Problem(string name, int status, string title, string deta
             ReadOutcome.NotFound => NotFound,
             ReadOutcome.Unavailable unavailable => Unavailable(unavailable.Detail, unavailable.Needed, unavailable.Got),
             ReadOutcome.Overloaded overloaded => Overloaded(overloaded.RetryAfter),
+            ReadOutcome.Invalid { IsCollection: true } => HoldsCollection,
             ReadOutcome.Invalid invalid => Invalid(invalid.Problem),
             _ => throw new Core.InvariantException($"{outcome} is not a problem"),
         };
@@ -161,8 +168,27 @@ internal sealed class Problem(string name, int status, string title, string deta
                 "The cluster does not keep this form yet",
                 early.Problem
             ),
+            WriteOutcome.Invalid { IsCollection: true } => HoldsCollection,
             WriteOutcome.Invalid invalid => Invalid(invalid.Problem),
             _ => throw new Core.InvariantException($"{outcome} is not a problem"),
+        };
+
+    /// <summary>Returns the problem that a read of elements ended with.</summary>
+    public static Problem Of(ElementReadOutcome outcome) =>
+        outcome switch
+        {
+            ElementReadOutcome.Invalid { IsWrongType: true } wrong => WrongType($"{wrong.Problem} Values are at /v1/keys/{{key}}."),
+            ElementReadOutcome.Unavailable(var detail) => Unavailable(detail, null, null),
+            _ => Of(outcome.AsFailure()),
+        };
+
+    /// <summary>Returns the problem that a write of elements ended with.</summary>
+    public static Problem Of(ElementWriteOutcome outcome) =>
+        outcome switch
+        {
+            ElementWriteOutcome.Invalid { IsWrongType: true } wrong => WrongType(wrong.Problem),
+            ElementWriteOutcome.Unknown(var detail) => Unknown(detail, null, null),
+            _ => Of(outcome.AsFailure()),
         };
 
     /// <summary>Returns the problem that a listing ended with.</summary>

@@ -117,6 +117,41 @@ public sealed class KeysTests : RealProcessTests
         Assert.Empty(visit.Complaints);
     }
 
+    [Fact]
+    public async Task Somebody_pages_through_a_collection_changes_it_and_makes_another()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(1) { Durability = "os" });
+        using var client = cluster[1].Connect();
+        var fields = Enumerable.Range(10, 51).Select(number => CollectionElement.Field($"item{number}", $"{number} in stock"));
+        await client.AddElementsAsync("basket", CollectionType.Hash, [.. fields], null, Cancel);
+
+        await using var browser = await Browser.StartAsync();
+        var visit = await browser.OpenAsync(cluster[1], "keys");
+        await visit.SeesAsync(Row(visit, "basket").GetByText("hash of 51 fields"));
+        await Link(visit, "basket").ClickAsync();
+        await visit.SeesAsync("the head of a hash");
+        await visit.Button("Next page").ClickAsync();
+        await visit.Button("Remove item60").ClickAsync();
+        await visit.SeesAsync("A hash of 50 fields");
+        await visit.Page.GetByLabel("Field", new() { Exact = true }).FillAsync("eggs");
+        await visit.Page.GetByLabel("Value", new() { Exact = true }).FillAsync(@"\xff");
+        await visit.Button("Add").ClickAsync();
+        await visit.SeesAsync(visit.Button("Remove eggs"));
+        var eggs = await client.GetElementsAsync("basket", new() { Name = "eggs"u8.ToArray() }, Cancel);
+        Assert.Equal([0xff], Assert.IsType<ElementReadOutcome.Page>(eggs).Elements[0].Value.ToArray());
+
+        await visit.GoToAsync("keys?key=scores");
+        await visit.Button("Make it a collection").ClickAsync();
+        await visit.Page.GetByText("Sorted").ClickAsync();
+        await visit.Page.GetByLabel("Member", new() { Exact = true }).FillAsync("ann");
+        await visit.Page.GetByLabel("Score", new() { Exact = true }).FillAsync("7.5");
+        await visit.Button("Add").ClickAsync();
+        await visit.SeesAsync("A sorted set of 1 member");
+        await visit.Button("Remove ann").ClickAsync();
+        await visit.SeesAsync("There is nothing");
+        Assert.Empty(visit.Complaints);
+    }
+
     private static ILocator Link(Browser.Visit visit, string name) =>
         visit.Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 

@@ -1,0 +1,211 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Unicode;
+
+namespace Toystore;
+
+/// <summary>
+/// Elements as JSON (docs/http.md). One form serves for a page, for the body of a write, and for a line of an exported file, so a page can
+/// be written back as it is. Bytes are a string if they are text, and otherwise an object with <c>base64</c>.
+/// </summary>
+internal static class ElementJson
+{
+    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>Returns a page as one line. The body of a write has no count and no next page.</summary>
+    public static ReadOnlyMemory<byte> Of(ElementReadOutcome.Page page, bool isWrite = false) =>
+        Object(json =>
+        {
+            json.WriteString("type", page.Type.JsonName());
+            if (page.IsRaw)
+            {
+                json.WriteBoolean("raw", true);
+            }
+
+            json.WriteString(
+                "expiresAt",
+                page.ExpiresAt?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+            );
+            if (!isWrite)
+            {
+                json.WriteNumber("count", page.Count);
+                json.WriteString("next", page.Next);
+            }
+
+            WriteAll(json, "elements", page.Elements, page.Type, page.IsRaw);
+        });
+
+    /// <summary>Returns one element as one line.</summary>
+    public static ReadOnlyMemory<byte> Of(CollectionElement element, CollectionType type) =>
+        Object(json => WriteParts(json, element, type, isRaw: false));
+
+    /// <summary>Returns the body of a removal.</summary>
+    public static ReadOnlyMemory<byte> OfNames(IReadOnlyList<ReadOnlyMemory<byte>> names) =>
+        Object(json =>
+        {
+            json.WriteStartArray("names");
+            foreach (var name in names)
+            {
+                WriteBytes(json, name.Span);
+            }
+
+            json.WriteEndArray();
+        });
+
+    /// <summary>Returns an object with the members that <paramref name="write"/> writes.</summary>
+    public static ReadOnlyMemory<byte> Object(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer, Readable))
+        {
+            json.WriteStartObject();
+            write(json);
+            json.WriteEndObject();
+        }
+
+        return buffer.WrittenMemory;
+    }
+
+    /// <summary>Writes bytes. U+0000 is legal in JSON, but many parsers end a text there, so it does not count as text.</summary>
+    public static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes)
+    {
+        if (Utf8.IsValid(bytes) && !bytes.Contains((byte)0))
+        {
+            json.WriteStringValue(bytes);
+        }
+        else
+        {
+            json.WriteStartObject();
+            json.WriteBase64String("base64", bytes);
+            json.WriteEndObject();
+        }
+    }
+
+    /// <summary>Reads a page, or the body of a write; null, with the problem, if it is neither.</summary>
+    public static ElementReadOutcome.Page? ReadPage(ReadOnlyMemory<byte> bytes, out string problem) =>
+        Read(bytes, out problem, static root =>
+        {
+            var name = Needed(root, "type").GetString();
+            var type = Enum.GetValues<CollectionType>().Where(each => each.JsonName() == name).Cast<CollectionType?>().FirstOrDefault()
+                ?? throw new FormatException("The type is one of hash, set, zset, list and stream.");
+            var isRaw = Given(root, "raw")?.GetBoolean() ?? false;
+            var elements = ReadAll(Needed(root, "elements"), type, isRaw);
+            return new ElementReadOutcome.Page(type, Given(root, "count")?.GetInt64() ?? 0, elements, Given(root, "next")?.GetString())
+            {
+                ExpiresAt = Given(root, "expiresAt") is { } moment ? ReadMoment(moment) : null,
+                IsRaw = isRaw,
+            };
+        });
+
+    /// <summary>Reads the body of a removal; null, with the problem, if it is none.</summary>
+    public static List<ReadOnlyMemory<byte>>? ReadNames(ReadOnlyMemory<byte> bytes, out string problem) =>
+        Read(bytes, out problem, static root => Bounded(Needed(root, "names")).Select(ReadBytes).ToList());
+
+    /// <summary>Reads a document with <paramref name="read"/>; null, with the problem, if it has another form.</summary>
+    public static T? Read<T>(ReadOnlyMemory<byte> bytes, out string problem, Func<JsonElement, T> read)
+        where T : class
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(bytes);
+            problem = "";
+            return read(document.RootElement);
+        }
+        catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
+        {
+            problem = $"The JSON cannot be read. {e.Message}";
+            return null;
+        }
+    }
+
+    /// <summary>Reads what <see cref="WriteBytes"/> has written, within <see cref="Read"/>.</summary>
+    public static ReadOnlyMemory<byte> ReadBytes(JsonElement bytes) =>
+        bytes.ValueKind switch
+        {
+            JsonValueKind.String => Encoding.UTF8.GetBytes(bytes.GetString()!),
+            JsonValueKind.Object => Needed(bytes, "base64").GetBytesFromBase64(),
+            _ => throw new FormatException("A name or a value is a string, or an object with 'base64'."),
+        };
+
+    /// <summary>Returns a member of an object; null if it is missing, or null.</summary>
+    public static JsonElement? Given(JsonElement parent, string name) =>
+        parent.TryGetProperty(name, out var member) && member.ValueKind != JsonValueKind.Null ? member : null;
+
+    /// <summary>Returns a member that an object must have, within <see cref="Read"/>.</summary>
+    public static JsonElement Needed(JsonElement parent, string name) =>
+        Given(parent, name) ?? throw new FormatException($"'{name}' is missing.");
+
+    private static void WriteAll(Utf8JsonWriter json, string name, IReadOnlyList<CollectionElement> all, CollectionType type, bool isRaw)
+    {
+        json.WriteStartArray(name);
+        foreach (var element in all)
+        {
+            json.WriteStartObject();
+            WriteParts(json, element, type, isRaw);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static void WriteParts(Utf8JsonWriter json, CollectionElement element, CollectionType type, bool isRaw)
+    {
+        json.WritePropertyName("name");
+        WriteBytes(json, element.Name.Span);
+        if (type.HasValues(isRaw))
+        {
+            json.WritePropertyName("value");
+            WriteBytes(json, element.Value.Span);
+        }
+        else if (type == CollectionType.Stream)
+        {
+            WriteAll(json, "fields", element.Fields, CollectionType.Hash, isRaw: false);
+        }
+        else if (type == CollectionType.SortedSet && double.IsFinite(element.Score))
+        {
+            json.WriteNumber("score", element.Score);
+        }
+        else if (type == CollectionType.SortedSet)
+        {
+            json.WriteString("score", element.Score > 0 ? "inf" : "-inf");
+        }
+    }
+
+    // Twice the limit, since entries of a stream that share an ID stay on one page. Whoever writes the elements checks the limit itself.
+    private static JsonElement.ArrayEnumerator Bounded(JsonElement array) =>
+        array.GetArrayLength() is var count && count > 2 * ElementReadOptions.LimitMax
+            ? throw new FormatException(ElementRules.Check(count))
+            : array.EnumerateArray();
+
+    private static List<CollectionElement> ReadAll(JsonElement array, CollectionType type, bool isRaw) =>
+        [.. Bounded(array).Select(element => ReadElement(element, type, isRaw))];
+
+    private static CollectionElement ReadElement(JsonElement element, CollectionType type, bool isRaw)
+    {
+        var name = type == CollectionType.List ? Given(element, "name") : Needed(element, "name");
+        var value = type.HasValues(isRaw) ? Needed(element, "value") : Given(element, "value");
+        var score = type == CollectionType.SortedSet ? Needed(element, "score") : Given(element, "score");
+        return new CollectionElement(name is { } named ? ReadBytes(named) : default, value is { } valued ? ReadBytes(valued) : default)
+        {
+            Score = score is { } scored ? ReadScore(scored) : 0,
+            Fields = Given(element, "fields") is { } fields
+                ? [.. fields.EnumerateArray().Select(static field => ReadElement(field, CollectionType.Hash, isRaw: false))]
+                : [],
+        };
+    }
+
+    private static double ReadScore(JsonElement score) =>
+        score.ValueKind == JsonValueKind.Number ? score.GetDouble()
+        : score.ValueKind == JsonValueKind.String && score.GetString() is ("inf" or "-inf") and var text
+            ? (text == "inf" ? double.PositiveInfinity : double.NegativeInfinity)
+        : throw new FormatException("A score is a number, \"inf\" or \"-inf\".");
+
+    // A time without a zone would mean another moment on each machine.
+    private static DateTimeOffset ReadMoment(JsonElement moment) =>
+        moment.TryGetDateTime(out var plain) && plain.Kind != DateTimeKind.Unspecified
+            ? moment.GetDateTimeOffset()
+            : throw new FormatException("'expiresAt' is a time with its zone, as in 2030-01-31T12:00:00Z.");
+}

@@ -1,0 +1,65 @@
+using System.Buffers;
+
+namespace Toystore;
+
+/// <summary>
+/// The rules for requests about elements, which are the same in every store. Each problem is a sentence; null if there is none.
+/// </summary>
+internal static class ElementRules
+{
+    /// <summary>The length of names and values at which a page ends, in bytes.</summary>
+    public const int PageBytes = 1 << 20;
+
+    public const string NotOffered =
+        "This IToystore has no collections. If it wraps another one, it has to pass the calls for elements on.";
+    public const string NoCursor = "The place to go on after is not one that a page of this collection gave: begin again without it.";
+    public const string StreamIsReadOnly = "Only Redis commands change a stream: use XADD, XDEL or XTRIM.";
+
+    private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
+
+    /// <summary>Returns the problem of a key that holds a single value (null), or a collection of a type that was not meant.</summary>
+    public static string WrongType(CollectionType? held) =>
+        held is { } type
+            ? $"The key holds a {type.Noun()}: name that type, or replace the collection."
+            : "The key holds a single value, not a collection.";
+
+    /// <summary>Returns the problem of a read.</summary>
+    public static string? Check(ElementReadOptions options) =>
+        options.Limit is < 1 or > ElementReadOptions.LimitMax
+            ? $"A page has 1 to {ElementReadOptions.LimitMax} elements; {options.Limit} were asked for."
+        : options is { Name: not null, After: not null } ? "Ask for one element by its name, or for the page after a place, not for both."
+        : null;
+
+    /// <summary>Returns the problem of a write of so many elements.</summary>
+    public static string? Check(int count) =>
+        count is < 1 or > ElementReadOptions.LimitMax
+            ? $"A write has 1 to {ElementReadOptions.LimitMax} elements; this one has {count}."
+            : null;
+
+    /// <summary>Returns the problem of adding elements.</summary>
+    public static string? Check(CollectionType type, IReadOnlyList<CollectionElement> elements, ElementWriteOptions options) =>
+        !Enum.IsDefined(type) ? $"{type} is no type of collection."
+        : type == CollectionType.Stream && !options.IsRaw ? StreamIsReadOnly
+        : Check(elements.Count) ?? elements.Select(element => Check(type, element)).FirstOrDefault(static problem => problem is not null);
+
+    /// <summary>
+    /// True if a name has the form of a position in a list. Such positions always have room for others before and after them.
+    /// </summary>
+    public static bool IsPosition(ReadOnlySpan<byte> name) =>
+        name.Length is >= 14 and <= 1024
+        && name.Length % 2 == 0
+        && !name.ContainsAnyExcept(HexDigits)
+        && !name.StartsWith("00"u8)
+        && !name.StartsWith("ff"u8)
+        && !name.EndsWith("00"u8);
+
+    private static string? Check(CollectionType type, CollectionElement element) =>
+        !element.Value.IsEmpty && !type.HasValues(isRaw: true) ? $"The members of a {type.Noun()} have names, and no values."
+        : element.Score != 0 && type != CollectionType.SortedSet ? $"The elements of a {type.Noun()} have no scores."
+        : double.IsNaN(element.Score) ? "A score is a number or an infinity, not NaN."
+        : element.Fields.Count > 0 || (type == CollectionType.Stream && element.Name.IsEmpty)
+            ? "A stream is copied from raw pages, whose elements have names and values, and no fields."
+        : type == CollectionType.List && !element.Name.IsEmpty && !IsPosition(element.Name.Span)
+            ? "The name of an item is a position that a page has shown. Leave it out to add the item at the end."
+        : null;
+}

@@ -1,0 +1,185 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using Toystore.Core;
+using Toystore.Core.Versions;
+
+namespace Toystore;
+
+// As in a cluster, the key of a collection holds a head, so writes, deletes, preconditions and listings meet it as they do there.
+public sealed partial class InMemoryToystore
+{
+    private static readonly Comparer<CollectionElement> InOrder = Comparer<CollectionElement>.Create(
+        static (x, y) => x.Score.CompareTo(y.Score) is not 0 and var order ? order : x.Name.Span.SequenceCompareTo(y.Name.Span)
+    );
+
+    private readonly Dictionary<Key, HeldCollection> _collections = [];
+
+    /// <inheritdoc/>
+    public ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        options ??= new ElementReadOptions();
+        var after = PlaceOf(options.After);
+        if ((ElementRules.Check(options) ?? (options.After is not null && after is null ? ElementRules.NoCursor : null)) is { } problem)
+        {
+            return new(new ElementReadOutcome.Invalid(problem));
+        }
+
+        lock (_lock)
+        {
+            var (held, expiresAt, isValue) = CollectionOf(key);
+            return new(
+                held is not null ? PageOf(held, options, after) with { ExpiresAt = expiresAt?.ToDateTimeOffset() }
+                : isValue ? new ElementReadOutcome.Invalid(ElementRules.WrongType(null)) { IsWrongType = true }
+                : new ElementReadOutcome.NotFound()
+            );
+        }
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Takes no streams, also not in their raw form.</remarks>
+    public ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        options ??= new ElementWriteOptions();
+        if (ElementRules.Check(type, elements, options with { IsRaw = false }) is { } problem)
+        {
+            return new(new ElementWriteOutcome.Invalid(problem));
+        }
+
+        lock (_lock)
+        {
+            var (held, expiresAt, isValue) = options.Replaces ? default : CollectionOf(key);
+            if (isValue || (held is not null && held.Type != type))
+            {
+                return new(new ElementWriteOutcome.Invalid(ElementRules.WrongType(held?.Type)) { IsWrongType = true });
+            }
+
+            held ??= new HeldCollection(type);
+            var added = elements.Count(held.Put);
+            WriteHead(key, held, options.ExpiresAt is { } at ? UnixTime.From(at) : expiresAt);
+            return new(new ElementWriteOutcome.Done(added));
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    )
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (ElementRules.Check(names.Count) is { } problem)
+        {
+            return new(new ElementWriteOutcome.Invalid(problem));
+        }
+
+        lock (_lock)
+        {
+            var (held, expiresAt, isValue) = CollectionOf(key);
+            var removed = held is null ? 0 : names.Count(held.Remove);
+            if (removed > 0)
+            {
+                WriteHead(key, held!, expiresAt);
+            }
+
+            return new(
+                isValue
+                    ? new ElementWriteOutcome.Invalid(ElementRules.WrongType(null)) { IsWrongType = true }
+                    : new ElementWriteOutcome.Done(removed)
+            );
+        }
+    }
+
+    private static ElementReadOutcome.Page PageOf(HeldCollection held, ElementReadOptions options, CollectionElement? after)
+    {
+        if (options.Name is { } name)
+        {
+            return new(held.Type, held.Ordered.Count, held.Find(name) is { } one ? [one] : [], null);
+        }
+
+        var (page, bytes) = (new List<CollectionElement>(), 0L);
+        foreach (var element in held.Ordered.SkipWhile(element => after is not null && InOrder.Compare(element, after) <= 0))
+        {
+            bytes += element.Name.Length + element.Value.Length;
+            if (page.Count == options.Limit || (page.Count > 0 && bytes > ElementRules.PageBytes))
+            {
+                var next = Base64Url.EncodeToString([.. BitConverter.GetBytes(page[^1].Score), .. page[^1].Name.Span]);
+                return new(held.Type, held.Ordered.Count, page, next);
+            }
+
+            page.Add(element);
+        }
+
+        return new(held.Type, held.Ordered.Count, page, null);
+    }
+
+    private static CollectionElement? PlaceOf(string? cursor) =>
+        cursor is not null && Base64Url.IsValid(cursor) && Base64Url.DecodeFromChars(cursor) is { Length: >= sizeof(double) } bytes
+            ? new CollectionElement(bytes.AsMemory(sizeof(double))) { Score = BitConverter.ToDouble(bytes) }
+            : null;
+
+    private (HeldCollection? Held, UnixTime? ExpiresAt, bool IsValue) CollectionOf(Key key)
+    {
+        var (container, now) = (Held(key), Now);
+        return Presentation.HeadOf(container, now) is { } head
+            ? (_collections[key], head.ExpiresAt, false)
+            : (null, null, Presentation.Values(container, Core.Placement.ConflictPolicy.LastWriteWins, now).Length > 0);
+    }
+
+    private void WriteHead(Key key, HeldCollection held, UnixTime? expiresAt)
+    {
+        var (container, dot) = (Held(key), _clock.Mint(Now));
+        var head =
+            held.Ordered.Count > 0
+                ? new Sibling(dot, default, null, expiresAt, kind: ValueKind.Collection)
+                : new Sibling(dot, default, kind: ValueKind.Tombstone);
+        (_containers[key], _collections[key]) = (container.Put(head, container.Context), held);
+    }
+
+    private sealed class HeldCollection(CollectionType type)
+    {
+        private const ulong FirstPosition = 1UL << 63;
+
+        private readonly Dictionary<string, CollectionElement> _named = new(StringComparer.Ordinal);
+
+        public CollectionType Type => type;
+
+        public SortedSet<CollectionElement> Ordered { get; } = new(InOrder);
+
+        public CollectionElement? Find(ReadOnlyMemory<byte> name) => _named.GetValueOrDefault(Encoding.Latin1.GetString(name.Span));
+
+        // Returns true if the name is new.
+        public bool Put(CollectionElement element)
+        {
+            element = type == CollectionType.List && element.Name.IsEmpty ? element with { Name = PositionAtEnd() } : element;
+            var isNew = !Remove(element.Name);
+            _named.Add(Encoding.Latin1.GetString(element.Name.Span), element);
+            Ordered.Add(element);
+            return isNew;
+        }
+
+        public bool Remove(ReadOnlyMemory<byte> name) =>
+            _named.Remove(Encoding.Latin1.GetString(name.Span), out var element) && Ordered.Remove(element);
+
+        private byte[] PositionAtEnd()
+        {
+            var last = Ordered.Max is { } item
+                ? Convert.ToUInt64(Encoding.ASCII.GetString(item.Name.Span).PadRight(16, '0')[..16], 16)
+                : FirstPosition;
+            return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{last + 1:x16}01"));
+        }
+    }
+}

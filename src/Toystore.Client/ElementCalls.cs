@@ -1,0 +1,78 @@
+using System.Net.Http.Headers;
+using Toystore.Core;
+
+namespace Toystore.Client;
+
+/// <summary>The requests for the elements of collections, and the outcomes of their answers.</summary>
+internal static class ElementCalls
+{
+    /// <summary>The name of the problem of a key that holds something else than a request is for.</summary>
+    public const string WrongType = "wrong-type";
+
+    private const string Root = "/v1/collections/";
+
+    /// <summary>Creates a read of a page, or of one element.</summary>
+    public static HttpRequestMessage Get(Uri node, Key key, ElementReadOptions options)
+    {
+        var target = Requests.KeyTarget(Root, key);
+        target += FormattableString.Invariant($"{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}limit={options.Limit}");
+        target += options.After is { } after ? "&after=" + Uri.EscapeDataString(after) : "";
+        target += options.Name is { } name ? "&name=" + KeyPath.Encode(name.Span) : "";
+        target += options.IsRaw ? "&raw=true" : "";
+        return Requests.To(node, HttpMethod.Get, target);
+    }
+
+    /// <summary>Creates a write with a body of <see cref="ElementJson"/>.</summary>
+    public static HttpRequestMessage Write(Uri node, HttpMethod method, Key key, ReadOnlyMemory<byte> body, int announcedBytesMin)
+    {
+        var request = Requests.To(node, method, Requests.KeyTarget(Root, key));
+        request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+        request.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
+        return request;
+    }
+
+    /// <summary>Returns the outcome of a read.</summary>
+    public static ElementReadOutcome OfRead(Sent sent) =>
+        sent switch
+        {
+            Sent.Answered { Answer: var answer } when (int)answer.Status == 200 && ElementJson.ReadPage(answer.Body, out _) is { } page =>
+                page,
+            Sent.Answered { Answer.Problem.Name: "not-found" } => new ElementReadOutcome.NotFound(),
+            Sent.Answered { Answer: { Problem.Name: WrongType } answer } => new ElementReadOutcome.Invalid(answer.Detail)
+            {
+                IsWrongType = true,
+            },
+            Sent.Answered { Answer: { Problem.Name: "no-such-path" } answer } => new ElementReadOutcome.Invalid(TooOld(answer)),
+            _ => Replies.Read(sent) switch
+            {
+                ReadOutcome.Unavailable(_, _, var detail) => new ElementReadOutcome.Unavailable(detail),
+                ReadOutcome.Overloaded(var retryAfter) => new ElementReadOutcome.Overloaded(retryAfter),
+                ReadOutcome.Invalid(var problem) => new ElementReadOutcome.Invalid(problem),
+                _ => new ElementReadOutcome.Invalid("The answer is no page of elements: check the address."),
+            },
+        };
+
+    /// <summary>Returns the outcome of a write. One that is neither clearly done nor clearly not done is unknown.</summary>
+    public static ElementWriteOutcome OfWrite(Sent sent) =>
+        sent switch
+        {
+            Sent.Answered { Answer: var answer } when (int)answer.Status == 200 && DoneOf(answer) is { } done => done,
+            Sent.Answered { Answer: { Problem.Name: WrongType } answer } => new ElementWriteOutcome.Invalid(answer.Detail)
+            {
+                IsWrongType = true,
+            },
+            Sent.Answered { Answer: { Problem.Name: "no-such-path" } answer } => new ElementWriteOutcome.Invalid(TooOld(answer)),
+            _ => Replies.Write(sent) switch
+            {
+                WriteOutcome.NotDone(var reason, var detail) => new ElementWriteOutcome.NotDone(reason, detail),
+                WriteOutcome.Invalid(var problem) => new ElementWriteOutcome.Invalid(problem),
+                WriteOutcome.Unknown(_, _, var detail) => new ElementWriteOutcome.Unknown(detail),
+                _ => new ElementWriteOutcome.Unknown("The answer is none to a write of elements: check the address."),
+            },
+        };
+
+    private static ElementWriteOutcome.Done? DoneOf(Answer answer) =>
+        ElementJson.Read(answer.Body, out _, static root => new ElementWriteOutcome.Done(ElementJson.Needed(root, "changed").GetInt32()));
+
+    private static string TooOld(Answer answer) => $"The node at {answer.Node} is of a release without collections: upgrade it.";
+}

@@ -1,0 +1,176 @@
+using System.Text;
+using Toystore.Core;
+using static Toystore.Node.Commands.StoreCommand;
+
+namespace Toystore.Node.Commands;
+
+/// <summary>
+/// The commands behind the calls of <see cref="IToystore"/> for elements. They work on any type, so that a caller need not know it first,
+/// and they name the items of a list, so that a write of them can be repeated. Their words are checked by <see cref="ElementRules"/>
+/// before.
+/// </summary>
+internal static class ElementCommands
+{
+    private const int FirstAdded = 5;
+
+    public static IEnumerable<StoreCommand> All =>
+        ((StoreCommand[])[Reads("toy.elements", 6, Read), Merges("toy.add", -7, Add), Merges("toy.remove", -3, Remove)]).Select(command =>
+            command with
+            {
+                Users = CommandUsers.Nodes,
+            }
+        );
+
+    /// <summary>
+    /// Returns the request <c>toy.elements key limit raw by-name name-or-cursor</c>, whose reply <see cref="PageOf"/> reads.
+    /// </summary>
+    public static Words ToRead(Key key, ElementReadOptions options) =>
+        Words.Of(
+            "toy.elements",
+            key,
+            options.Limit,
+            options.IsRaw ? 1 : 0,
+            options.Name is null ? 0 : 1,
+            (object?)options.Name ?? options.After ?? ""
+        );
+
+    /// <summary>
+    /// Returns the request <c>toy.add key type replaces expiry (name value)...</c>, whose reply is the number of new elements.
+    /// </summary>
+    public static Words ToAdd(Key key, CollectionType type, IReadOnlyList<CollectionElement> elements, ElementWriteOptions options) =>
+        Words.Of([
+            "toy.add",
+            key,
+            (int)type,
+            options.Replaces ? 1 : 0,
+            options.ExpiresAt is { } at ? Math.Max(0, at.ToUnixTimeMilliseconds()) : -1,
+            .. elements.SelectMany(element =>
+                (object[])
+                    [
+                        element.Name,
+                        type == CollectionType.SortedSet ? Element.ValueOf(element.Score == 0 ? 0 : element.Score) : element.Value,
+                    ]
+            ),
+        ]);
+
+    /// <summary>Returns the request <c>toy.remove key name...</c>, whose reply is the number of removed elements.</summary>
+    public static Words ToRemove(Key key, IReadOnlyList<ReadOnlyMemory<byte>> names) =>
+        Words.Of(["toy.remove", key, .. names.Cast<object>()]);
+
+    /// <summary>Reads the reply to <see cref="ToRead"/>; null if it is no page.</summary>
+    public static ElementReadOutcome.Page? PageOf(Reply reply, bool isRaw)
+    {
+        if (
+            reply
+            is not Reply.Array
+            ([Reply.Integer(var number), Reply.Integer(var count), Reply.Integer(var expiry), var next, Reply.Array(var all)])
+        )
+        {
+            return null;
+        }
+
+        var type = (CollectionType)number;
+        var elements = type == CollectionType.Stream && !isRaw ? [.. all.Select(EntryOf)] : ElementsOf(all, type);
+        return new(type, count, elements, next is Reply.Bulk(var cursor) ? Encoding.ASCII.GetString(cursor.Span) : null)
+        {
+            ExpiresAt = expiry < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(expiry),
+            IsRaw = isRaw && type == CollectionType.Stream,
+        };
+    }
+
+    /// <summary>Returns the public name of a collection's type.</summary>
+    public static CollectionType TypeOf(KeyType type) => (CollectionType)(type - KeyType.Hash);
+
+    private static Reply Read(Keyspace keys, Words request)
+    {
+        var (key, limit, isOne) = (request.Key(1), (int)request.Integer(2), request.Integer(4) == 1);
+        if (Find(keys, key) is not { } collection)
+        {
+            return Reply.Null.Instance;
+        }
+
+        var page =
+            collection.Type == KeyType.Stream && request.Integer(3) == 0 ? ElementPage.OfEntries(keys, key, request[5], limit, isOne)
+            : isOne ? ElementPage.Of(collection, collection.Find(StoredName(collection, request.Word(5))))
+            : ElementPage.After(collection, request.Word(5), limit);
+        return Reply.Of([
+            Reply.Of((long)TypeOf(collection.Type)),
+            Reply.Of(page.Count),
+            Reply.Of(keys[key].Content.ExpiresAt?.ToUnixTimeMilliseconds() ?? -1),
+            page.Next is { } next ? Reply.Of(next) : Reply.Null.Instance,
+            new Reply.Array(page.Items),
+        ]);
+    }
+
+    private static Reply Add(Keyspace keys, Words request)
+    {
+        var (key, type, replaces) = (request.Key(1), KeyType.Hash + (byte)request.Integer(2), request.Integer(3) == 1);
+        if (!replaces && Find(keys, key) is { } other && other.Type != type)
+        {
+            throw WrongType(TypeOf(other.Type));
+        }
+
+        var (collection, added) = (replaces ? keys.Create(key, type) : keys.FindOrCreate(key, type), 0);
+        for (var index = FirstAdded; index + 1 < request.Count; index += 2)
+        {
+            var name =
+                type == KeyType.List && request[index].IsEmpty
+                    ? ListPosition.AtEnd(keys, collection, isLeft: false)
+                    : StoredName(collection, request.Word(index));
+            added += collection.Put(name, request.Word(index + 1)) ? 1 : 0;
+        }
+
+        return
+            request.Integer(4) is >= 0 and var expiry
+            && keys.Run(NodeCommands.ToExpire(key, new Update.Expire(DateTimeOffset.FromUnixTimeMilliseconds(expiry))))
+                is Reply.Error problem
+            ? throw new CommandException(problem)
+            : Reply.Of(added);
+    }
+
+    private static Reply Remove(Keyspace keys, Words request) =>
+        Find(keys, request.Key(1)) switch
+        {
+            null => Reply.Zero,
+            { Type: KeyType.Stream } => new Reply.Error($"ERR {ElementRules.StreamIsReadOnly}"),
+            var found => Reply.Of(
+                Enumerable.Range(2, request.Count - 2).Count(index => found.Remove(StoredName(found, request.Word(index))))
+            ),
+        };
+
+    private static Collection? Find(Keyspace keys, Key key) =>
+        keys.TypeOf(key) is var type && type == KeyType.String ? throw WrongType(null)
+        : type == KeyType.None ? null
+        : keys.Find(key, type);
+
+    private static CommandException WrongType(CollectionType? held) => new($"WRONGTYPE {ElementRules.WrongType(held)}");
+
+    // No item has the empty name.
+    private static ReadOnlySpan<byte> StoredName(Collection collection, ReadOnlySpan<byte> name) =>
+        collection.Type != KeyType.List ? name
+        : ElementRules.IsPosition(name) ? Convert.FromHexString(Encoding.ASCII.GetString(name))
+        : [];
+
+    private static List<CollectionElement> ElementsOf(IReadOnlyList<Reply> namesAndValues, CollectionType type) =>
+        [
+            .. namesAndValues
+                .Select(static part => ((Reply.Bulk)part).Bytes)
+                .Chunk(2)
+                .Select(pair =>
+                    type switch
+                    {
+                        CollectionType.SortedSet => new CollectionElement(pair[0]) { Score = new Element([], pair[1].Span).Score },
+                        CollectionType.List => new CollectionElement(
+                            Encoding.ASCII.GetBytes(Convert.ToHexStringLower(pair[0].Span)),
+                            pair[1]
+                        ),
+                        _ => new CollectionElement(pair[0], pair[1]),
+                    }
+                ),
+        ];
+
+    private static CollectionElement EntryOf(Reply entry) =>
+        entry is Reply.Array([Reply.Bulk(var id), Reply.Array(var fields)])
+            ? new CollectionElement(id) { Fields = ElementsOf(fields, CollectionType.Hash) }
+            : throw new InvariantException("an entry is an ID and its fields");
+}

@@ -1,0 +1,196 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Toystore.Core;
+
+namespace Toystore.Server.Http;
+
+/// <summary>The route <c>/v1/collections/{key}</c>, which reads, adds and removes the elements of a collection.</summary>
+internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms)
+{
+    private const string Allow = "GET, HEAD, POST, PUT, DELETE";
+
+    // Any page can be written back: it has one element of the largest size, or many small ones, and JSON takes up to 6 bytes for one.
+    private readonly int _bodyBytesMax = (int)
+        Math.Min(640 << 20, (6L * Math.Max(options.ValueBytesMax, ElementRules.PageBytes)) + (1 << 20));
+
+    public ValueTask Handle(HttpContext context, Target target, ReadOnlySpan<char> keyText)
+    {
+        var method = context.Request.Method;
+        string[]? allowed =
+            HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? ["key", "name", "after", "limit", "raw"]
+            : HttpMethods.IsDelete(method) ? ["key", "name"]
+            : HttpMethods.IsPost(method) || HttpMethods.IsPut(method) ? ["key"]
+            : null;
+        if (allowed is null)
+        {
+            return Answer.Problem(context, Problem.MethodNotAllowed(Allow));
+        }
+
+        if (!TryReadQuery(target.Query, allowed, out var query, out var problem) || !TryReadKey(keyText, query, out var key, out problem))
+        {
+            return Answer.Problem(context, Problem.Invalid(problem));
+        }
+
+        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
+        {
+            return TryReadOptions(query, out var read, out problem)
+                ? ReadAsync(context, key, read)
+                : Answer.Problem(context, Problem.Invalid(problem));
+        }
+
+        // A write that ignored its condition would do what the client has ruled out.
+        if (context.Request.Headers.IfMatch.Count > 0 || context.Request.Headers.IfNoneMatch.Count > 0)
+        {
+            return Answer.Problem(context, Problem.Invalid("Writes of elements have no conditions: leave out If-Match and If-None-Match."));
+        }
+
+        return RequestBody.IsTooLarge(context.Request, _bodyBytesMax)
+            ? Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax))
+            : WriteAsync(context, key, query.GetValueOrDefault("name"));
+    }
+
+    private static bool TryReadQuery(
+        ReadOnlySpan<char> text,
+        string[] allowed,
+        out Dictionary<string, byte[]> query,
+        [NotNullWhen(false)] out string? problem
+    )
+    {
+        (query, problem) = ([], null);
+        var reader = new QueryReader(text);
+        while (problem is null && reader.Next(out var name, out var value))
+        {
+            problem =
+                !allowed.Contains(name.ToString())
+                    ? $"The query parameter '{name}' means nothing here; this request takes {string.Join(", ", allowed)}."
+                : !PercentEncoding.TryDecode(value, int.MaxValue, out var bytes)
+                    ? $"The query parameter '{name}' cannot be read: write each byte that is not a letter or digit as % and two hexadecimal digits."
+                : !query.TryAdd(name.ToString(), bytes) ? $"The query parameter '{name}' is given twice."
+                : null;
+        }
+
+        return problem is null;
+    }
+
+    private static bool TryReadKey(
+        ReadOnlySpan<char> path,
+        Dictionary<string, byte[]> query,
+        out Key key,
+        [NotNullWhen(false)] out string? problem
+    )
+    {
+        if (!query.TryGetValue("key", out var bytes))
+        {
+            return PercentEncoding.TryDecodeKey(path, out key, out problem);
+        }
+
+        problem =
+            Key.TryCreate(bytes, out key) && path.IsEmpty
+                ? null
+                : "A key has 1 to 4096 bytes, and stands in the path or in the query, not in both.";
+        return problem is null;
+    }
+
+    private static bool TryReadOptions(
+        Dictionary<string, byte[]> query,
+        out ElementReadOptions read,
+        [NotNullWhen(false)] out string? problem
+    )
+    {
+        read = new ElementReadOptions { After = Text("after") is { Length: > 0 } after ? after : null, IsRaw = Text("raw") == "true" };
+        read = query.TryGetValue("name", out var name) ? read with { Name = name } : read;
+        if (ParameterText.TryCount("limit", Text("limit"), ElementReadOptions.LimitMax, out var limit, out problem))
+        {
+            read = read with { Limit = limit ?? read.Limit };
+            problem = Text("raw") is null or "true" or "false" ? null : "raw must be 'true' or 'false'.";
+        }
+
+        return problem is null;
+
+        string? Text(string parameter) => query.TryGetValue(parameter, out var bytes) ? Encoding.UTF8.GetString(bytes) : null;
+    }
+
+    private static ValueTask Json(HttpContext context, ReadOnlyMemory<byte> body)
+    {
+        context.Response.ContentType = "application/json";
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers.XContentTypeOptions = "nosniff"; // elements may look like a page
+        return Answer.Bytes(context, body);
+    }
+
+    private async ValueTask ReadAsync(HttpContext context, Key key, ElementReadOptions read)
+    {
+        var outcome = await store.GetElementsAsync(key, read, context.RequestAborted);
+        if (outcome is not ElementReadOutcome.Page page)
+        {
+            await Answer.Problem(context, Problem.Of(outcome));
+            return;
+        }
+
+        if (page.Next is { } next)
+        {
+            context.Response.Headers[HeaderName.Next] = next;
+        }
+
+        await Json(context, ElementJson.Of(page));
+    }
+
+    private async ValueTask WriteAsync(HttpContext context, Key key, byte[]? name)
+    {
+        using var place = await rooms.Writes.TakeAsync(
+            await RequestBody.BytesAsync(context, _bodyBytesMax),
+            cancellationToken: context.RequestAborted
+        );
+        if (!place.IsThere || await RequestBody.ReadAsync(context, _bodyBytesMax) is not { } body)
+        {
+            await Answer.Problem(context, place.IsThere ? Problem.TooLarge(options.ValueBytesMax) : Problem.NoRoomForBody);
+            return;
+        }
+
+        try
+        {
+            var method = context.Request.Method;
+            var outcome = await (
+                HttpMethods.IsDelete(method) ? RemoveAsync(key, name, body) : AddAsync(key, body, HttpMethods.IsPut(method))
+            );
+            await (
+                outcome is ElementWriteOutcome.Done(var changed)
+                    ? Json(context, ElementJson.Object(json => json.WriteNumber("changed", changed)))
+                    : Answer.Problem(context, Problem.Of(outcome))
+            );
+        }
+        catch (OperationCanceledException)
+        {
+            await Answer.Problem(context, WriteAnswer.GivenUp);
+        }
+    }
+
+    // The calls to the store are never cancelled: a client that has disconnected may still want its write.
+    private async ValueTask<ElementWriteOutcome> AddAsync(Key key, byte[] body, bool replaces) =>
+        ElementJson.ReadPage(body, out var problem) is { } page
+            ? await store.AddElementsAsync(
+                key,
+                page.Type,
+                page.Elements,
+                new ElementWriteOptions
+                {
+                    Replaces = replaces,
+                    ExpiresAt = page.ExpiresAt,
+                    IsRaw = page.IsRaw,
+                },
+                CancellationToken.None
+            )
+            : new ElementWriteOutcome.Invalid(
+                $$"""{{problem}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}."""
+            );
+
+    private async ValueTask<ElementWriteOutcome> RemoveAsync(Key key, byte[]? name, byte[] body) =>
+        name is null == (body.Length == 0)
+            ? new ElementWriteOutcome.Invalid(
+                """Name the elements either with ?name= or in a body, as {"names":["a","b"]}. DELETE /v1/keys/{key} deletes a whole collection."""
+            )
+        : name is not null ? await store.RemoveElementsAsync(key, [name], CancellationToken.None)
+        : ElementJson.ReadNames(body, out var problem) is { } names ? await store.RemoveElementsAsync(key, names, CancellationToken.None)
+        : new ElementWriteOutcome.Invalid(problem);
+}
