@@ -16,7 +16,10 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
 
     /// <inheritdoc/>
-    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+    public ValueTask<Reply> RunAsync(Words request) =>
+        Job.CommandOf(request) is var command && command.Takes(request.Count)
+            ? RunAsync(new Job([request.Kept()]))
+            : new(Errors.Arity(command.Name));
 
     /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
     public async ValueTask<Reply> RunAsync(Job job)

@@ -44,6 +44,7 @@ internal static class Popping
                 FindKeys = request => request.CountedKeys(counted),
                 AcrossSlotsAsync = (runner, request) =>
                 {
+                    ReadOptions(request, counted, ends);
                     var rest = request.Kept().All.Skip(request.CountedKeys(counted).Last() + 1).Cast<object>().ToList();
                     return InTurnAsync(runner, request.CountedKeys(counted).Select(key => Words.Of([name, 1, request[key], .. rest])));
                 },
