@@ -54,26 +54,40 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return stored is null ? results : Array.ConvertAll(results, result => result with { Stored = new ValueTask<StoreWrite>(stored) });
     }
 
-    // Nobody waits for a turn while holding another: two such writes, or one and a bar over the slot, would wait for each other.
     private async ValueTask<Part[]> EnterAllAsync(StoreKey[] places)
     {
         var parts = new Part[places.Length];
         for (var index = 0; index < places.Length; index++)
         {
-            if (Turns.TryEnter(places[index], out var turn, out var underway))
+            if (!Turns.TryEnter(places[index], out var turn, out var underway))
             {
-                parts[index] = new Part
-                {
-                    Turn = turn,
-                    Held = underway,
-                    IsUnderway = underway is not null,
-                };
+                Array.ForEach(parts[..index], taken => Turns.Leave(taken.Turn, null));
+                return await EnterInOrderAsync(places, parts);
+            }
+
+            parts[index] = new Part(turn, underway);
+        }
+
+        return parts;
+    }
+
+    // All who wait for a turn while holding others take them in the order of the keys, so that none wait in a circle. Giving all back at
+    // each wait would not do: two writes of one key would hand its turn to each other for ever.
+    private async ValueTask<Part[]> EnterInOrderAsync(StoreKey[] places, Part[] parts)
+    {
+        var order = Enumerable.Range(0, places.Length).OrderBy(index => places[index].Key).ToArray();
+        for (var taken = 0; taken < order.Length; taken++)
+        {
+            var entering = taken == 0 ? Turns.EnterAsync(places[order[0]]).AsTask() : Turns.EnterUnlessBarredAsync(places[order[taken]]);
+            if (entering is null)
+            {
+                Array.ForEach(order[..taken], index => Turns.Leave(parts[index].Turn, null));
+                taken = -1; // a bar is over the whole slot, so the first turn waits for its end
                 continue;
             }
 
-            Array.ForEach(parts[..index], taken => Turns.Leave(taken.Turn, null));
-            Turns.Leave(await Turns.EnterAsync(places[index]), null);
-            index = -1;
+            var turn = await entering;
+            parts[order[taken]] = new Part(turn, Turns.Latest(turn));
         }
 
         return parts;
@@ -163,13 +177,13 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return outcome;
     }
 
-    private struct Part
+    private struct Part(KeyTurns<THeld>.Turn turn, THeld? underway)
     {
-        public KeyTurns<THeld>.Turn Turn;
-        public THeld? Held;
+        public KeyTurns<THeld>.Turn Turn = turn;
+        public THeld? Held = underway;
         public THeld? Next; // null if the copy stays as it is
         public Container? Elsewhere;
-        public bool IsUnderway;
+        public bool IsUnderway = underway is not null;
         public TTrace Trace;
         public long Number;
     }

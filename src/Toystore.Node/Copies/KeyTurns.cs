@@ -52,21 +52,19 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
-            if (BarOver(place) is { } bar)
-            {
-                return EnterAfterAsync(bar, place);
-            }
+            return BarOver(place) is { } bar ? EnterAfterAsync(bar, place) : QueueAsync(place);
+        }
+    }
 
-            var turn = TurnOf(place);
-            if (!turn.Taken)
-            {
-                turn.Taken = true;
-                return new ValueTask<Turn>(turn);
-            }
-
-            var waiter = new TaskCompletionSource<Turn>(TaskCreationOptions.RunContinuationsAsynchronously);
-            (turn.Waiting ??= new Queue<TaskCompletionSource<Turn>>()).Enqueue(waiter);
-            return new ValueTask<Turn>(waiter.Task);
+    /// <summary>
+    /// Waits for the key's turn as <see cref="EnterAsync"/> does, but returns null if a bar is over it: for those who hold other turns,
+    /// which the bar waits for.
+    /// </summary>
+    public Task<Turn>? EnterUnlessBarredAsync(StoreKey place)
+    {
+        lock (_lock)
+        {
+            return BarOver(place) is null ? QueueAsync(place).AsTask() : null;
         }
     }
 
@@ -235,6 +233,20 @@ internal sealed class KeyTurns<THeld>
         }
 
         return true;
+    }
+
+    private ValueTask<Turn> QueueAsync(in StoreKey place)
+    {
+        var turn = TurnOf(place);
+        if (!turn.Taken)
+        {
+            turn.Taken = true;
+            return new ValueTask<Turn>(turn);
+        }
+
+        var waiter = new TaskCompletionSource<Turn>(TaskCreationOptions.RunContinuationsAsynchronously);
+        (turn.Waiting ??= new Queue<TaskCompletionSource<Turn>>()).Enqueue(waiter);
+        return new ValueTask<Turn>(waiter.Task);
     }
 
     private Bar? BarOver(in StoreKey place) => _bar is { } bar && bar.Covers(place) ? bar : null;
