@@ -37,6 +37,9 @@ internal static class ElementKeys
         return prefix;
     }
 
+    /// <summary>Returns the bytes with which the keys of all elements in a slot begin.</summary>
+    public static byte[] PrefixOfSlot(Slot slot) => [.. Mark, (byte)(Tags.OfSlots[slot.Index] >> 8), (byte)Tags.OfSlots[slot.Index]];
+
     /// <summary>Finds the key of the collection in the key of an element, as a slice of it. False for any other key.</summary>
     public static bool TryGetCollection(Key element, out Key collection)
     {

@@ -99,35 +99,11 @@ internal sealed class RecordMender(
     /// </summary>
     public async Task SearchAsync(Slot slot)
     {
-        var snapshot = cluster();
-        foreach (
-            var owner in snapshot.Ring.Owners(slot).ToArray().Where(owner => owner != snapshot.Self && snapshot.PositionOfSelf(slot) >= 0)
-        )
+        await SearchAsync(slot, prefix: default);
+        if (store.Level >= ClusterLevel.OfCollections)
         {
-            Key? after = null;
-            while (
-                await links.CallAsync(
-                    owner,
-                    snapshot.Epoch,
-                    new PeerRequest.ScanKeys(default, slot, after, KeysOfAPage),
-                    Deadline.After(SearchTimeout, time),
-                    _stopping.Token
-                )
-                    is PeerReply.Keys page
-            )
-            {
-                foreach (var held in page.Page.Where(held => Slot.Of(held.Key) == slot))
-                {
-                    await LookAtAsync(held.Key);
-                }
-
-                if (page.Covered is not { } covered || covered.Slot != slot)
-                {
-                    break;
-                }
-
-                after = covered.Key;
-            }
+            await SearchAsync(slot, ElementKeys.PrefixOfSlot(slot));
+            await SearchOwnElementsAsync(slot);
         }
     }
 
@@ -157,6 +133,62 @@ internal sealed class RecordMender(
 
     // N - W + 1 other owners have to be asked, and there are N - 1.
     private static bool CanBeGivenBack(Quorums quorums) => quorums.Writes > 1;
+
+    private async Task SearchAsync(Slot slot, ReadOnlyMemory<byte> prefix)
+    {
+        var snapshot = cluster();
+        foreach (
+            var owner in snapshot.Ring.Owners(slot).ToArray().Where(owner => owner != snapshot.Self && snapshot.PositionOfSelf(slot) >= 0)
+        )
+        {
+            Key? after = null;
+            while (
+                await links.CallAsync(
+                    owner,
+                    snapshot.Epoch,
+                    new PeerRequest.ScanKeys(prefix, slot, after, KeysOfAPage),
+                    Deadline.After(SearchTimeout, time),
+                    _stopping.Token
+                )
+                    is PeerReply.Keys page
+            )
+            {
+                foreach (var held in page.Page.Where(held => Slot.Of(held.Key) == slot))
+                {
+                    await LookAtAsync(held.Key);
+                }
+
+                if (page.Covered is not { } covered || covered.Slot != slot)
+                {
+                    break;
+                }
+
+                after = covered.Key;
+            }
+        }
+    }
+
+    // The other owners no longer list an element that they have swept, and no client ever reads its record.
+    private async Task SearchOwnElementsAsync(Slot slot)
+    {
+        try
+        {
+            var (prefix, from) = (ElementKeys.PrefixOfSlot(slot), Array.Empty<byte>());
+            while (await store.NamesAsync(prefix, from, KeysOfAPage, _stopping.Token) is { Count: > 0 } names)
+            {
+                foreach (var name in names)
+                {
+                    await LookAtAsync(name);
+                }
+
+                from = [.. names[^1].Span, 0];
+            }
+        }
+        catch (StoreException)
+        {
+            // the next scrub tries again
+        }
+    }
 
     private async ValueTask LookAtAsync(Key key)
     {

@@ -252,7 +252,13 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
 
         public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
-            if (!IsFull && name.StartsWith(Prefix.Span) && !ElementKeys.Has(name) && !(OnlyVisible && ShowsNothing(place, name, bytes)))
+            // The records of elements are listed only for an owner that asks for them by their mark, to find its damaged ones.
+            if (
+                !IsFull
+                && name.StartsWith(Prefix.Span)
+                && (!ElementKeys.Has(name) || ElementKeys.Has(Prefix.Span))
+                && !(OnlyVisible && ShowsNothing(place, name, bytes))
+            )
             {
                 Found.Add(Read(new StoreKey(place.Area, place.Slot, Key.From(name.ToArray())), bytes));
             }

@@ -241,7 +241,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         : null;
 
     private string? ProblemOfOrder(ListOptions options) =>
-        options.Prefix.Length > Key.BytesMax
+        ElementKeys.Has(options.Prefix.Span) ? ElementKeys.Reserved
+        : options.Prefix.Length > Key.BytesMax
             ? $"A prefix has at most {Key.BytesMax} bytes, as a key has; this one has {options.Prefix.Length}."
         : options.Delimiter.Length > Key.BytesMax
             ? $"A delimiter has at most {Key.BytesMax} bytes, as a key has; this one has {options.Delimiter.Length}."
