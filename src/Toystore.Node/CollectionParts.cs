@@ -14,10 +14,10 @@ internal sealed class CollectionParts
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
         Cache = new CollectionCache(seams.CollectionCacheBytes);
         Local = new LocalElements(seams.Store, copies.Replica);
-        Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, () => Commands!);
+        Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
         var rounds = new RoundParts(
             new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local)),
-            new Committer(parts, coordinator),
+            new Committer(parts, coordinator, Cache),
             Cache,
             coordinator.Locks,
             copies.Floors,

@@ -12,13 +12,15 @@ namespace Toystore.Node.Collections;
 /// <summary>
 /// Tidies up after collections that have ended without their elements: by expiry, or by a write or delete of their key alone. Once the
 /// floor has passed that, no head can come that shows these elements, and each owner purges its own. Also has concurrent heads merged
-/// into one, so that listings show the key as commands do.
+/// into one, so that listings show the key as commands do. Nobody is told when a head is replaced by that of a new collection, so all
+/// elements are looked through after a start, and again after each <c>betweenWalks</c>.
 /// </summary>
 internal sealed class CollectionTidier(
     CoordinationParts parts,
     LocalElements local,
     SlotFloors floors,
     UntidySlots untidy,
+    TimeSpan betweenWalks,
     Func<ICommandRunner> commands
 ) : IBackgroundJob
 {
@@ -32,6 +34,7 @@ internal sealed class CollectionTidier(
     private bool _mayHaveMissed = true; // after a start, and when there was no room for a note
     private Task _loop = Task.CompletedTask;
     private long _pausedAt;
+    private long _walkedAt;
 
     /// <summary>Notes a key whose collection may have ended, or whose head may have to be written anew.</summary>
     public void Note(Key key) => Note(Key.From(key.Span.ToArray()), default);
@@ -87,7 +90,8 @@ internal sealed class CollectionTidier(
         {
             due = [.. _noted.Where(each => each.Value <= floors[Slot.Of(each.Key)]).Select(static each => each.Key)];
             due.ForEach(key => _noted.Remove(key));
-            walks = _mayHaveMissed && _noted.Count < NotedMax / 2;
+            walks = (_mayHaveMissed || parts.Time.GetElapsedTime(_walkedAt) >= betweenWalks) && _noted.Count < NotedMax / 2;
+            _walkedAt = walks ? parts.Time.GetTimestamp() : _walkedAt;
             _mayHaveMissed &= !walks;
         }
 
@@ -133,7 +137,7 @@ internal sealed class CollectionTidier(
         }
     }
 
-    // `isSuspect`: true to look at the elements even if the key has one head.
+    // `isSuspect`: true to have the first owner look at the head, even if the key has only one.
     private async Task TidyAsync(Key key, bool isSuspect)
     {
         await PauseAsync();
@@ -144,13 +148,9 @@ internal sealed class CollectionTidier(
         }
 
         var (record, unknowing, _) = await parts.Replica.ReadAsync(key, _stopping.Token);
-        if (!isSuspect && record.Siblings is [{ Kind: ValueKind.Collection }])
-        {
-            return;
-        }
-
+        var isPlain = !isSuspect && record.Siblings is [{ Kind: ValueKind.Collection }];
         var head = CollectionHead.Of(record, UnixTime.From(parts.Time.GetUtcNow()));
-        var isSettled = head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
+        var isSettled = isPlain || head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
         var wanted =
             !isSettled || unknowing || !record.Context.Entries.IsEmpty
                 ? Later(ListedIn(record), head?.AwaitsUntil ?? default)
@@ -166,7 +166,11 @@ internal sealed class CollectionTidier(
     // Purges the elements that no head of a record shows. Returns the floor that the remaining ones wait for; null if there are none.
     private async Task<HybridTime?> PurgeAsync(Key key, Container head)
     {
-        var shown = head.Siblings.ToArray().SelectMany(static version => CollectionHead.Read(version)?.Generations ?? []).ToHashSet();
+        // A string hides the heads before it for good: whatever replaces it replaces them.
+        var versions = head.Siblings.ToArray();
+        var shown = versions[(Array.FindLastIndex(versions, static version => version.Kind == ValueKind.Bytes) + 1)..]
+            .SelectMany(static version => CollectionHead.Read(version)?.Generations ?? [])
+            .ToHashSet();
         var (floor, wanted) = (head.Context.Floor, default(HybridTime?));
         try
         {

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
@@ -8,7 +9,7 @@ namespace Toystore.Node.Collections;
 /// <summary>
 /// Stores what a round has changed: as one batch that is whole at each owner that takes it, or as several if it is too large.
 /// </summary>
-internal sealed class Committer(CoordinationParts parts, Coordinator coordinator)
+internal sealed class Committer(CoordinationParts parts, Coordinator coordinator, CollectionCache cache)
 {
     /// <summary>The largest number of records in a batch.</summary>
     public const int RecordsMax = 10_000;
@@ -23,6 +24,11 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
     {
         var (writes, leftovers) = (plan.Writes, plan.Leftovers.GetEnumerator());
         writes.AddRange(Next(leftovers, Math.Min(LeftoversAtOnce, RecordsMax - writes.Count)));
+
+        // Other owners may acknowledge long before this node's disk shows the records. A collection that is loaded meanwhile lacks them.
+        var written = plan.Changed.ToDictionary();
+        Predicate<Key> isKnown = record =>
+            ElementKeys.TryGetCollection(record, out var key) && cache.Find(key) == written.GetValueOrDefault(key);
         WriteOutcome? outcome = new WriteOutcome.Done(default, 0, parts.Limits.Durability);
         for (var first = 0; first < writes.Count; )
         {
@@ -34,7 +40,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
 
             // The first batch must not begin once its client may have been told that its outcome is unknown.
             var until = Deadline.After(parts.Limits.TimeoutOf(bytes + (500L * (end - first))), parts.Time);
-            outcome = await WriteAsync(cluster, writes[first..end], isStep, first == 0 ? deadline : until, until, isOfRound: true);
+            outcome = await WriteAsync(cluster, writes[first..end], isStep, first == 0 ? deadline : until, until, isKnown);
             if (outcome is not WriteOutcome.Done)
             {
                 return first == 0
@@ -66,7 +72,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
         bool isStep,
         Deadline toBegin,
         Deadline toEnd,
-        bool isOfRound
+        Predicate<Key>? isKnown
     )
     {
         var batch = new RecordBatch(
@@ -76,7 +82,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             toBegin
         )
         {
-            IsKnown = isOfRound,
+            IsKnown = isKnown,
         };
         var (outcome, dots) = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
         for (var index = 0; index < dots.Length; index++)
@@ -100,7 +106,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             {
                 await Task.Yield();
                 var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-                if (await WriteAsync(cluster, some, isStep: false, deadline, deadline, isOfRound: false) is not WriteOutcome.Done)
+                if (await WriteAsync(cluster, some, isStep: false, deadline, deadline, isKnown: null) is not WriteOutcome.Done)
                 {
                     return;
                 }

@@ -47,7 +47,9 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
             Head = head,
             Cached = cached,
             Version = VersionOf(record, isAlive, cached.Digest),
-            IsUnsettled = isAlive && (head.Digest != cached.Digest || cached.Collection.Count == 0),
+
+            // An expired head is never swept while an earlier one without an expiry stands beside it.
+            IsUnsettled = isAlive ? head.Digest != cached.Digest || cached.Collection.Count == 0 : record.Siblings.Length > 1,
         };
     }
 

@@ -87,16 +87,11 @@ internal sealed partial class Replica(
 
     /// <summary>
     /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal.
-    /// <paramref name="isKnown"/>: true if nobody has to be told (<see cref="CollectionChanged"/>) of the elements.
+    /// <paramref name="isKnown"/>: says, once an element can be read, whether nobody has to be told of it (<see cref="CollectionChanged"/>).
     /// </summary>
-    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, bool isKnown) =>
-        ChangeTogetherAsync(
-            Array.ConvertAll(keys, StoreKey.Data),
-            writes,
-            durability,
-            isKnown
-                ? static trace => ElementKeys.Has(trace.OfCollection.Span) ? trace with { OfCollection = default } : trace
-                : static trace => trace
+    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, Predicate<Key>? isKnown) =>
+        ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), writes, durability, trace =>
+            isKnown?.Invoke(trace.OfCollection) == true ? trace with { OfCollection = default } : trace
         );
 
     /// <summary>Merges containers of different keys in one slot, all or none. Returns the result of each, or only a refusal.</summary>

@@ -198,6 +198,6 @@ internal sealed partial class Coordinator
 /// <param name="ToBegin">The deadline after which they do not begin.</param>
 internal sealed record RecordBatch(Key[] Keys, ClientWrite[] Writes, bool IsStep, Deadline ToBegin)
 {
-    /// <summary>True if the collections in this node's memory have the writes already (<see cref="Replica.CollectionChanged"/>).</summary>
-    public bool IsKnown { get; init; }
+    /// <summary>The test whether the collection in this node's memory has the write of a record already; null if none has.</summary>
+    public Predicate<Key>? IsKnown { get; init; }
 }
