@@ -30,6 +30,7 @@ internal sealed class History
             HintRemoved = (holder, place, held) => Tell(oracle => oracle.HintRemoved(holder, place, held)),
         };
         Expectations = new Expectations(this, Ledger, Clocks);
+        Commands = new CommandHistory(cluster, this);
     }
 
     /// <summary>Who hears of everything.</summary>
@@ -43,6 +44,9 @@ internal sealed class History
     public Clocks Clocks { get; }
 
     public Expectations Expectations { get; }
+
+    /// <summary>What was asked of collections.</summary>
+    public CommandHistory Commands { get; }
 
     /// <summary>All keys that were written or read.</summary>
     public IReadOnlyCollection<KeyHistory> Keys => _keys.Values;
@@ -469,28 +473,33 @@ internal sealed class History
             _ => "",
         };
 
-    private long Tick() => ++_now;
+    /// <summary>Returns the next moment.</summary>
+    public long Tick() => ++_now;
 
-    private void Begin(Operation op)
+    /// <summary>Gives an operation the moment and the time of its beginning.</summary>
+    public void Begin(Operation op)
     {
         op.Begin = Tick();
         op.BeganAt = op.SentAt = TimeSpan.FromTicks(_cluster.Loop.Now);
     }
 
-    private void End(Operation op)
+    /// <summary>Gives an operation the moment and the time of its end.</summary>
+    public void End(Operation op)
     {
         op.End = Tick();
         op.EndedAt = TimeSpan.FromTicks(_cluster.Loop.Now);
         Clocks.Look();
     }
 
-    private void Note(Operation op, string what) =>
+    /// <summary>Writes what the client of an operation does into the trace.</summary>
+    public void Note(Operation op, string what) =>
         _cluster.Trace.Note(
             op.Client == Operation.LastReader ? "last" : string.Create(CultureInfo.InvariantCulture, $"c{op.Client}"),
             what
         );
 
-    private void Tell(Action<IOracle> what)
+    /// <summary>Tells all oracles.</summary>
+    public void Tell(Action<IOracle> what)
     {
         foreach (var oracle in Oracles)
         {

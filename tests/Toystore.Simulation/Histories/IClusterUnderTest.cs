@@ -8,6 +8,7 @@ using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Traces;
+using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 
@@ -34,6 +35,9 @@ internal interface IClusterUnderTest
     /// are.
     /// </summary>
     Chronicle? Chronicle => null;
+
+    /// <summary>What clients do to collections; null if there are none.</summary>
+    CollectionPlan? Collections => null;
 
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }

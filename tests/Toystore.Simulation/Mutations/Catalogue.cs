@@ -25,6 +25,7 @@ internal static class Catalogue
             LevelMutations.All,
             ReplaceMutations.All,
             BatchMutations.All,
+            CollectionMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -16,7 +16,11 @@ internal static class WriteMutations
         new(
             "owner-answers-before-disk",
             "An owner answers that it has stored a write before its disk has.",
-            new Edit(Service, "local, await local.Stored);", "local, IsPlanted ? StoreWrite.Done : await local.Stored);")
+            new Edit(
+                Service,
+                "ReplyTo(write, local, await local.Stored);",
+                "ReplyTo(write, local, IsPlanted ? StoreWrite.Done : await local.Stored);"
+            )
         ),
         new(
             "owners-need-not-sync",

@@ -139,7 +139,10 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
             Straggle(bytes, frame);
         }
 
-        if (wire.Happens(wire.Reordering) || (frame.Type is FrameType.Store or FrameType.StorePlain && wire.Happens(wire.LateStores)))
+        if (
+            wire.Happens(wire.Reordering)
+            || (frame.Type is FrameType.Store or FrameType.StorePlain or FrameType.StoreTogether && wire.Happens(wire.LateStores))
+        )
         {
             network.Trace.Note(wire.Name, $"#{number} overtaken {frame}");
             Straggle(bytes, frame);

@@ -35,5 +35,6 @@ internal static class FrameTypes
     /// taken although the first was refused.
     /// </summary>
     public static bool IsIdempotent(this FrameType type) =>
-        type is not (FrameType.CoordinateWrite or FrameType.Store or FrameType.StorePlain) && !type.IsOfConnection();
+        type is not (FrameType.CoordinateWrite or FrameType.RunJobs or FrameType.Store or FrameType.StorePlain or FrameType.StoreTogether)
+        && !type.IsOfConnection();
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
@@ -74,7 +75,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
     // The owner has it, as above; or it is none any more, and then as many have it as a write needs, or it is kept for them.
     private void CheckThatOwnersHave(int holder, int owner, StoreKey place, Container held)
     {
-        var key = history.Of(place.Key);
+        var needed = cluster.Ring.QuorumsOf(Slot.Of(place.Key)).Writes;
         var owners = history.Ledger.OwnersOf(place.Key).Where(owner => !history.Ledger.IsRetired(owner)).ToList();
         foreach (var sibling in held.Siblings)
         {
@@ -94,10 +95,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
                     history.Ledger.Synced(node, place.Key) is { IsReadable: true } there && there.StateOf(dot) != DotState.Unheard
                 );
             var keepers = history.Ledger.KeepersOf(place.Key, dot, synced: true).Select(each => each.Owner).Distinct().Count();
-            if (
-                holders + keepers + history.Ledger.LossesOf(dot).DistinctBy(loss => loss.Node).Count()
-                < Math.Min(key.Quorums.Writes, owners.Count)
-            )
+            if (holders + keepers + history.Ledger.LossesOf(dot).DistinctBy(loss => loss.Node).Count() < Math.Min(needed, owners.Count))
             {
                 cluster.Violations.Add(
                     FailureKind.LostWrite,

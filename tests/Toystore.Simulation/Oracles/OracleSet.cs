@@ -24,6 +24,7 @@ internal sealed class OracleSet
         _bounds = new Bounds(cluster, History.Ledger);
         Levels = new Levels(cluster);
         _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
+        var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
         History.Oracles = _oracles = [
             new Allocation(cluster),
             new Transfers(cluster, History),
@@ -46,6 +47,13 @@ internal sealed class OracleSet
             new Floors(cluster, History),
             new Trees(cluster, History),
             new Convergence(cluster, History),
+            new PoppedOnce(cluster, commands, items),
+            new PagesTrue(cluster, commands, items),
+            new CountersAddUp(cluster, commands, items),
+            new CollectionsAgree(cluster, History, commands, items),
+            new ElementsAddWins(cluster, commands, items),
+            new BatchesWhole(cluster, commands, items),
+            new NothingLeft(cluster, History, commands),
             new Membership(cluster),
             new RolledBackDisks(cluster),
             new Refilled(cluster, History),
@@ -67,6 +75,7 @@ internal sealed class OracleSet
     public void Written(int node, StoreBatch batch, bool synced)
     {
         History.Ledger.Written(node, batch, synced);
+        History.Commands.Written(node, batch);
         Levels.Written(node, batch);
         _decrees.Written(node, batch);
     }

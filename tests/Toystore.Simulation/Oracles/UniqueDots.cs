@@ -32,6 +32,11 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
 
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
+        if (history.Commands.Has(stored.Key))
+        {
+            return;
+        }
+
         if (write is null)
         {
             Report($"n{stored.Node + 1:x} stores a write that no client ever sent: {Describe(stored)} as {stored.Sibling.Dot}.");

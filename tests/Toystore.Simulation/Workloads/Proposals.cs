@@ -18,7 +18,14 @@ internal sealed class Proposals(World world, Chance chance)
     /// <summary>Changes it until it is over.</summary>
     public async Task RunAsync(Func<bool> isOver)
     {
-        if (!chance.Hits(world.Shape.IsMixed ? 0.5 : 0.2))
+        // A topology takes more of the processor than all commands on collections in a run.
+        if (
+            !chance.Hits(
+                world.Shape.IsMixed ? 0.5
+                : world.Collections is null ? 0.2
+                : 0.02
+            )
+        )
         {
             return;
         }

@@ -48,7 +48,15 @@ internal sealed class Workload
     public Task RunAsync()
     {
         Until = _cluster.Loop.Now + Plan.Duration.Ticks;
-        return Task.WhenAll(_clients.Select(client => client.RunAsync()));
+        var ofCollections = Enumerable
+            .Range(Plan.Clients, _cluster.Collections?.Clients ?? 0)
+            .Select(client => new CollectionClient(
+                client,
+                _cluster,
+                History.Commands,
+                _cluster.For(string.Create(CultureInfo.InvariantCulture, $"client {client}"))
+            ));
+        return Task.WhenAll(_clients.Select(client => client.RunAsync()).Concat(ofCollections.Select(client => client.RunAsync(Until))));
     }
 
     /// <summary>A name that no other write has, and a request id to go with it.</summary>

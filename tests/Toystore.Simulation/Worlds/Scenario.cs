@@ -1,4 +1,5 @@
 using Toystore.Simulation.Faults;
+using Toystore.Simulation.Histories;
 using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
@@ -22,12 +23,13 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         get
         {
             var history = world.Oracles.History;
+            var commands = history.Commands.Commands.ToLookup(static command => (IsRead: command.Kind == CommandKind.Read, command.Told));
             return new RunFigures(
-                history.Writes.Done,
-                history.Writes.NotDone,
-                history.Writes.Unknown,
-                history.Reads.Answered,
-                history.Reads.Failed,
+                history.Writes.Done + commands[(false, Told.Done)].Count(),
+                history.Writes.NotDone + commands[(false, Told.NotDone)].Count(),
+                history.Writes.Unknown + commands[(false, Told.Unknown)].Count(),
+                history.Reads.Answered + commands[(true, Told.Done)].Count(),
+                history.Reads.Failed + commands[(true, Told.NotDone)].Count() + commands[(true, Told.Unknown)].Count(),
                 _faults.Begun,
                 world.Loop.Steps
             )

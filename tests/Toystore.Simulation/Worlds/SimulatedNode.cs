@@ -130,6 +130,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             FillNonce = chance.Fork("nonces").NextBytes,
                             Healing = world.Shape.Healing,
                             Moves = world.Shape.Moves,
+                            CollectionCacheBytes = world.Shape.Collections?.CacheBytes ?? 0,
                             Reads = (decree, read) => isBefore && !ReleaseBefore.Understands(decree) ? null : world.Read(decree, read),
                             Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                             Process = () => new ProcessFigures(index + 1, 0, 0, 0),

@@ -142,6 +142,8 @@ internal sealed class World : IClusterUnderTest
 
     int IClusterUnderTest.Nodes => Nodes.Count;
 
+    public CollectionPlan? Collections => Shape.Collections;
+
     public WriteDurability Durability => Shape.Durability;
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;

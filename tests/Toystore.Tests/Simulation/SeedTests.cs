@@ -214,4 +214,19 @@ public sealed class SeedTests
 
     [Fact]
     public void Batches_may_change_more_keys_at_once_than_single_requests_may() => Assert.Null(Replay.Failure(11_000_973));
+
+    [Fact]
+    public void An_item_is_not_popped_again_when_the_first_owners_disk_shows_the_pop_late() => Assert.Null(Replay.Failure(15_000_380));
+
+    [Fact]
+    public void Elements_of_a_collection_that_a_new_one_has_replaced_are_purged() => Assert.Null(Replay.Failure(15_000_122));
+
+    [Fact]
+    public void A_collection_whose_expired_head_stands_beside_an_earlier_one_is_removed() => Assert.Null(Replay.Failure(15_000_135));
+
+    [Fact]
+    public void Elements_of_a_head_that_a_concurrent_string_hides_are_purged() => Assert.Null(Replay.Failure(15_000_239));
+
+    [Fact]
+    public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390));
 }

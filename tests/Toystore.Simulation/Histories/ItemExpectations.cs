@@ -1,0 +1,200 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+
+namespace Toystore.Simulation.Histories;
+
+/// <summary>What the promises of collections say that a read must and must not show (docs/protocols/collections.md).</summary>
+/// <remarks>
+/// <para>
+/// An item must show unless something could know it and may have removed it. A reply that names the item says so. Where none does, as for
+/// a DEL or a pop whose outcome is unknown, the disks say it: a version that was stored while the command ran knows the item, or the head
+/// that was written with it. So an add on the other side of a partition is not excused by a delete that merely came later.
+/// </para>
+/// <para>
+/// Two things end a collection whatever they knew, because the last write decides between them and a head: a string, and an expiry. Only
+/// what was added with them in view is safe from them.
+/// </para>
+/// </remarks>
+internal sealed class ItemExpectations(IClusterUnderTest cluster, History history, CommandHistory commands)
+{
+    /// <summary>True if something may have removed an item, or has ended its collection, by now.</summary>
+    public bool MayBeGone(Item item)
+    {
+        var heads = HeadsOf(item);
+        return commands.CommandsOf(item.Key).Any(command => MayRemove(command, item, heads))
+            || commands
+                .VersionsOf(item.Key)
+                .Any(version =>
+                    version.Sibling.Kind == ValueKind.Bytes
+                        ? heads.Count == 0 || heads.Exists(head => !head.Follows(version))
+                        : version.Sibling.ExpiresAt?.ToDateTimeOffset() <= history.Clocks.Latest.AddMilliseconds(1)
+                            && (heads.Count == 0 || heads.Exists(head => !head.Follows(version)))
+                );
+    }
+
+    /// <summary>True if a command that may have happened may have taken an item from its key.</summary>
+    public bool MayRemove(CommandOp command, Item item) => MayRemove(command, item, HeadsOf(item));
+
+    /// <summary>
+    /// Returns the command after which a read must not show an item; null if there is none. Where it is not known which version a command
+    /// has removed, as of a field that was written again, the disks say it.
+    /// </summary>
+    public CommandOp? WhyGone(Item item, CommandOp read) =>
+        commands
+            .CommandsOf(item.Key)
+            .FirstOrDefault(command =>
+                command.Told == Told.Done
+                && command.Kind != CommandKind.Read
+                && command.End < read.Begin
+                && HasRemoved(command, item, read)
+                && Reaches(command, [.. item.Versions, .. RemovalsOf(item), .. EndsOf(command)], read)
+            );
+
+    /// <summary>True if a read must know of an item's add.</summary>
+    public bool MustKnow(Item item, CommandOp read) =>
+        item.IsDone && item.Adder!.End < read.Begin && Reaches(item.Adder, [.. item.Versions, .. HeadsOf(item)], read);
+
+    /// <summary>
+    /// True if a read must know of a command that is done, and has written these versions: enough of those who had them have not lost them.
+    /// The last read sees all that any disk has. Any other one has to be strict.
+    /// </summary>
+    public bool Reaches(CommandOp command, IReadOnlyList<StoredVersion> versions, CommandOp read)
+    {
+        var (quorums, dots) = (commands.QuorumsOf(command.Key), versions.Select(static version => version.Dot).ToList());
+        var isLast = read.Client == Operation.LastReader;
+        var copies = isLast ? Math.Max(command.Holders, command.Needed) : command.Holders;
+        var fact = new Fact(copies, command.Begin, command.End, cluster.Durability == WriteDurability.Fsync, default, command)
+        {
+            IsWhole = true,
+        };
+        var lost = history.Ledger.Lost(dots, fact, command.Key);
+        if (command.Holders == 0)
+        {
+            // Stand-ins may have counted, and these do not say what they have lost.
+            lost = dots.SelectMany(dot => history.Ledger.LossesOf(dot).Concat(history.Ledger.HintLossesOf(dot)))
+                .Where(loss => !(fact.IsDurable && loss.How == DiskLoss.PowerCut))
+                .DistinctBy(static loss => loss.Node)
+                .Count();
+        }
+
+        return copies > 0
+            && (isLast || IsStrict(read))
+            && (history.IsElastic ? lost == 0 : copies - lost + (isLast ? quorums.Copies : quorums.Strict.Reads) > quorums.Copies);
+    }
+
+    /// <summary>True if any disk has lost one of some versions, or of those that were stored together with them.</summary>
+    public bool WasAnyLost(IEnumerable<StoredVersion> versions) =>
+        versions
+            .SelectMany(static version => version.Batch)
+            .Any(version => history.Ledger.LossesOf(version.Dot).Count + history.Ledger.HintLossesOf(version.Dot).Count > 0);
+
+    /// <summary>Returns the tombstones that know a version of an item.</summary>
+    public List<StoredVersion> RemovalsOf(Item item) =>
+        [
+            .. item
+                .Versions.SelectMany(version => commands.VersionsOf(version.Record))
+                .Where(later => later.Sibling.Kind == ValueKind.Tombstone && item.Versions.Exists(later.Knows))
+                .DistinctBy(static later => later.Dot),
+        ];
+
+    /// <summary>True if two owners may each have moved an item to this list, so that it is there twice.</summary>
+    public bool MayBeTwice(Item item) => item.Source is { } source && RemovalsOf(source).Count > 1;
+
+    /// <summary>Returns where the versions of an item are now, for a person.</summary>
+    public string Whereabouts(Item item) =>
+        item.Versions.Count == 0
+            ? "It was never stored."
+            : $"It was stored as {string.Join(", ", item.Versions)}; now {Holdings(item.Versions[0].Record)}. Of its key {Holdings(item.Key)}.";
+
+    /// <summary>Returns what each owner holds of a record, for a person.</summary>
+    public string Holdings(Key record) =>
+        string.Join(
+            "; ",
+            history
+                .Ledger.OwnersOf(record)
+                .Select(owner => $"{DotLedger.IdOf(owner)} has {history.Ledger.Visible(owner, record).Container}")
+        );
+
+    // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
+    private bool IsStrict(CommandOp read) =>
+        read.IsStep
+        || read.WasUndisturbed
+        || (
+            commands.QuorumsOf(read.Key) is var quorums
+            && quorums.Reads >= quorums.Strict.Reads
+            && ((!history.IsElastic && cluster.Nodes <= quorums.Copies) || history.Ledger.KeepersSince(read.Key, read.Begin) == 0)
+        );
+
+    // The head that was stored with an item; where its records went one by one, each that its node has written meanwhile.
+    private List<StoredVersion> HeadsOf(Item item) =>
+        [
+            .. item.Versions.SelectMany(version =>
+                version.Batch.FirstOrDefault(other => other.Record == item.Key) is { } head
+                    ? [head]
+                    : commands
+                        .VersionsOf(item.Key)
+                        .Where(other => other.Dot.Actor.Node == version.Dot.Actor.Node && item.Adder?.MayHaveWritten(other) != false)
+            ),
+        ];
+
+    private IEnumerable<StoredVersion> EndsOf(CommandOp command) => commands.VersionsOf(command.Key).Where(command.MayHaveWritten);
+
+    private bool MayRemove(CommandOp command, Item item, List<StoredVersion> heads)
+    {
+        var isNamed = command.Kind == CommandKind.Remove && command.Field == item.Field && (command.IsOpen || command.Number > 0);
+        var isDelete = command.Kind is CommandKind.Delete or CommandKind.PlainDelete;
+        if (command.Took(item))
+        {
+            return true;
+        }
+
+        if (!command.MayHaveHappened || !(isNamed || isDelete || (command.Kind is CommandKind.Pop or CommandKind.Move && command.IsOpen)))
+        {
+            return false;
+        }
+
+        // What is added and removed in one round leaves nothing on any disk.
+        return item.Versions.Count == 0
+            ? item.Adder is not { } adder || adder.BeganAt <= command.OverAt
+            : RemovalsOf(item).Exists(command.MayHaveWritten) || (isDelete && EndsOf(command).Any(end => heads.Exists(end.Knows)));
+    }
+
+    private bool HasRemoved(CommandOp command, Item item, CommandOp read)
+    {
+        // An add that gets a new dot after it was removed under the first one is there again.
+        var isOnce =
+            !MayBeTwice(item)
+            && item.Versions.TrueForAll(version => version == item.Versions[0] || version.Moment < command.Begin)
+            && (item.Versions.Count < 2 || item.Adder?.End < command.Begin);
+        var isOnly = item.Field == item.Name && !commands.ItemsOf(item.Key).Any(other => other.Field == item.Field && other != item);
+        return command.Kind switch
+        {
+            CommandKind.Pop or CommandKind.Move => isOnce && command.Took(item),
+            CommandKind.Remove when command.Field != item.Field => false,
+            CommandKind.Remove when command.Number > 0 && isOnce && isOnly => true,
+            CommandKind.Remove or CommandKind.Delete => IsCovered() || (command.WasUndisturbed && WasThere()),
+
+            // These write the head alone. A write that has not seen them brings all elements back.
+            CommandKind.PlainDelete or CommandKind.PlainSet => IsAlone() && WasThere(),
+            CommandKind.Expire => read.Client == Operation.LastReader && command.Number > 0 && IsAlone() && WasThere(),
+            _ => false,
+        };
+
+        bool WasThere() => item.Source is null && MustKnow(item, command);
+
+        bool IsCovered() =>
+            item.Versions.Count > 0
+            && !MayBeTwice(item)
+            && item.Versions.TrueForAll(version => RemovalsOf(item).Exists(end => command.MayHaveWritten(end) && end.Follows(version)));
+
+        bool IsAlone() =>
+            commands.IsUndisturbedSince(command)
+            && commands.Commands.All(other =>
+                other == command
+                || other.Kind == CommandKind.Read
+                || other.Begin > command.End
+                || other.OverAt < command.BeganAt
+                || (other.Key != item.Key && other.Target != item.Key && !other.Items.Exists(added => added.Key == item.Key))
+            );
+    }
+}

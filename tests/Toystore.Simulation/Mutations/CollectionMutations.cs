@@ -1,0 +1,103 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes about collections. They are hunted where clients work on these.</summary>
+internal static class CollectionMutations
+{
+    private const string Plan = "src/Toystore.Node/Collections/CommitPlan.cs";
+    private const string Loader = "src/Toystore.Node/Collections/CollectionLoader.cs";
+    private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
+    private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
+    private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
+    private const string Round = "src/Toystore.Node/Collections/Round.cs";
+    private const string Job = "src/Toystore.Node/Collections/Job.cs";
+    private const string Together = "src/Toystore.Node/Requests/Coordinator.Together.cs";
+    private const string Container = "src/Toystore.Core/Versions/Container.cs";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. new Mutation[]
+        {
+            new(
+                "head-not-written-again",
+                "An element is added to a collection that exists, and its head stays as it is.",
+                new Edit(Plan, "AddHead(key, old, key.Head!);", "if (!IsPlanted || _elements.Count == 0) { AddHead(key, old, key.Head!); }")
+            ),
+            new(
+                "own-elements-trusted",
+                "An owner takes the elements on its own disk for all, whatever the digest in the head says.",
+                new Edit(Loader, "isWhole = head.Digest == cached.Digest;", "isWhole = IsPlanted || head.Digest == cached.Digest;")
+            ),
+            new(
+                "arrivals-ignored",
+                "A collection in memory stays as it is when an element arrives that another node has written.",
+                new Edit(Cache, "if (ElementKeys.TryGetCollection(record,", "if (!IsPlanted && ElementKeys.TryGetCollection(record,")
+            ),
+            new(
+                "failed-round-stays-in-memory",
+                "A collection in memory keeps the changes of a round that could not be stored.",
+                new Edit(Round, "if (!isStored &&", "if (!IsPlanted && !isStored &&")
+            ),
+            new(
+                "empty-head-dropped",
+                "The head of a collection that looks empty is deleted, although elements of it are awaited.",
+                new Edit(Plan, "&& isWhole && !awaits)", "&& (IsPlanted || (isWhole && !awaits)))")
+            ),
+            new(
+                "delete-hides-concurrent-head",
+                "A delete ends a collection for the other side of a partition too, if it is the later write.",
+                new Edit(
+                    Head,
+                    "if (sibling.Kind is ValueKind.Bytes or",
+                    "if ((IsPlanted && sibling.Kind == ValueKind.Tombstone) || sibling.Kind is ValueKind.Bytes or"
+                )
+            ),
+            new(
+                "one-creation-wins",
+                "Of a collection that was created twice at once only the elements of one creation show.",
+                new Edit(Head, "Generations = generations,", "Generations = IsPlanted ? generations[..1] : generations,")
+            ),
+            new(
+                "pop-under-sloppy-quorum",
+                "A pop is done on any side of a partition, as an add is.",
+                new Edit(
+                    Job,
+                    "static request => CommandOf(request).IsStep(request)",
+                    "static request => CommandOf(request).IsStep(request) && !(IsPlanted && CommandOf(request).Name.EndsWith(\"pop\"))"
+                )
+            ),
+            new(
+                "exec-compares-nothing",
+                "A transaction runs although a key that it watches has another version.",
+                new Edit(Round, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
+            ),
+            new(
+                "records-one-by-one",
+                "The records of a round are written one by one, and not as one batch.",
+                new Edit(Together, "if (cluster.PositionOfSelf(slot) < 0)", "if (IsPlanted || cluster.PositionOfSelf(slot) < 0)")
+            ),
+            new(
+                "elements-purged-before-floor",
+                "Elements without a head are purged before the floor says that none can come.",
+                new Edit(Tidier, "|| !record.Context.Entries.IsEmpty", "|| (!IsPlanted && !record.Context.Entries.IsEmpty)"),
+                new Edit(
+                    Tidier,
+                    "container.Context.Under(floor).Entries.IsEmpty",
+                    "(IsPlanted || container.Context.Under(floor).Entries.IsEmpty)"
+                ),
+                new Edit(Tidier, "version => version.Dot.Time <= floor &&", "version => (IsPlanted || version.Dot.Time <= floor) &&"),
+                new Edit(
+                    Container,
+                    "sibling.Dot.Time > Context.Floor || !isGone",
+                    "(!IsPlanted && sibling.Dot.Time > Context.Floor) || !isGone"
+                )
+            ),
+            new(
+                "elements-never-purged",
+                "The elements of a collection that has ended without them stay on the disks.",
+                new Edit(Tidier, "&& !shown.Contains(generation)", "&& !IsPlanted && !shown.Contains(generation)")
+            ),
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstCollecting }),
+    ];
+}
