@@ -106,6 +106,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             .Where(owner => owner != cluster.Self && cluster.IsMember(owner) && parts.Peers.Health(owner).IsCountedOn)
             .ToList();
         var knowing = cluster.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false ? 1 : 0;
+        var listed = new HashSet<Key>();
         for (byte[]? from = []; from is not null; )
         {
             var request = new PeerRequest.ScanElements(cached.Key, from);
@@ -133,6 +134,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
             var answers = pages.Count + knowing;
             pages.Add(own);
+            listed.UnionWith(pages.SelectMany(static page => page.Page).Select(static held => held.Key));
             var end = pages.Min(static page => page.Covered?.Key);
             if (answers < needed || !await MergeAsync(cluster, cached, Differing(pages, end), answers, needed))
             {
@@ -140,6 +142,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             }
 
             from = end is { } last ? KeyGroups.After(last) : null;
+        }
+
+        // Nobody lists what was removed. An element that is in memory alone, since this node's disk never had it, has to be asked for.
+        var unlisted = cached.Collection.All.Select(cached.Records.KeyOf).Where(record => !listed.Contains(record)).ToList();
+        if (!await ReadAsync(cluster, cached, unlisted, needed))
+        {
+            return false;
         }
 
         // Writes that were done without these owners may have more elements than have come so far.

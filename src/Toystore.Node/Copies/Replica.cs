@@ -150,7 +150,7 @@ internal sealed partial class Replica(
             held.Unknowing && !next.Unknowing
         )
         {
-            OfCollection = ConcernsCollection(held.Container, next.Container) ? place.Key : default,
+            OfCollection = ConcernsCollection(place.Key, held.Container, next.Container) ? place.Key : default,
         };
 
         // An absent key is known as far as the slot's floor. A record that knows no more than that can be removed.
@@ -192,10 +192,9 @@ internal sealed partial class Replica(
         }
     }
 
-    private static bool ConcernsCollection(Container before, Container after) =>
-        before.Has(ValueKind.Element)
-        || after.Has(ValueKind.Element)
-        || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
+    // Any record of an element does: a tombstone may be of one that this node has in memory, and that its disk has refused.
+    private static bool ConcernsCollection(Key key, Container before, Container after) =>
+        ElementKeys.Has(key.Span) || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
 
     private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
 

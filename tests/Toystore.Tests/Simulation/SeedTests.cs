@@ -229,4 +229,7 @@ public sealed class SeedTests
 
     [Fact]
     public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390));
+
+    [Fact]
+    public void An_element_that_the_first_owners_disk_refused_does_not_show_after_its_removal() => Assert.Null(Replay.Failure(15_000_012));
 }
