@@ -10,6 +10,9 @@ namespace Toystore.Tests.Server.Http;
 /// </summary>
 public sealed class OpenApiTests
 {
+    private const string HoldsCollection =
+        "The key holds a collection (a hash, a set, a sorted set, a list or a stream), which has no single value: ask for its elements.";
+
     private static readonly ContextToken Context = new("t");
     private static readonly Value Value = new("v"u8.ToArray());
 
@@ -35,6 +38,7 @@ public sealed class OpenApiTests
             door.Store.NextRead = null;
             door.Store.NextWrite = null;
             door.Store.NextList = null;
+            (door.Store.NextElements, door.Store.NextElementWrite) = (null, null);
             door.Store.Fault = door.Cluster.Fault = null;
             (door.Cluster.Problem, door.Cluster.IsGone) = (null, false);
             scene.Given?.Invoke(door);
@@ -226,6 +230,8 @@ public sealed class OpenApiTests
             .. Writes("PUT", "/v1/keys/{key}", 204, "/v1/keys/k?w=0", () => new ByteArrayContent([1])),
             .. Writes("DELETE", "/v1/keys/{key}", 204, "/v1/keys/k?w=0", () => null),
             .. Writes("POST", "/", 200, "/", () => AForm()),
+            .. ElementReads("/v1/collections/{key}"),
+            .. ((string[])["POST", "PUT", "DELETE"]).SelectMany(method => ElementWrites(method, "/v1/collections/{key}")),
             .. TooLarge(),
             .. Others(),
         ];
@@ -235,10 +241,46 @@ public sealed class OpenApiTests
             new(method, path, 200, door => door.Store.NextRead = new ReadOutcome.Found([Value], Context)),
             new(method, path, 400, null, path.Replace("{key}", "%4", StringComparison.Ordinal)),
             new(method, path, 404),
+            new(method, path, 409, door => door.Store.NextRead = new ReadOutcome.Invalid(HoldsCollection)),
             new(method, path, 429, door => door.Store.NextRead = new ReadOutcome.Overloaded(TimeSpan.Zero)),
             new(method, path, 500, door => door.Store.Fault = new InvalidOperationException()),
             new(method, path, 503, door => door.Store.NextRead = new ReadOutcome.Unavailable(2, 1, "d")),
         ];
+
+    private static IEnumerable<Scene> ElementReads(string path) =>
+        [
+            new("GET", path, 200, door => door.Store.NextElements = new ElementReadOutcome.Page(CollectionType.Set, 0, [], null)),
+            new("GET", path, 400, null, "/v1/collections/k?limit=0"),
+            new("GET", path, 404),
+            new("GET", path, 409, door => door.Store.NextElements = new ElementReadOutcome.Invalid("d") { IsWrongType = true }),
+            new("GET", path, 429, door => door.Store.NextElements = new ElementReadOutcome.Overloaded(TimeSpan.Zero)),
+            new("GET", path, 500, door => door.Store.Fault = new InvalidOperationException()),
+            new("GET", path, 503, door => door.Store.NextElements = new ElementReadOutcome.Unavailable("d")),
+        ];
+
+    private static IEnumerable<Scene> ElementWrites(string method, string path)
+    {
+        var body = method == "DELETE" ? """{"names":["m"]}""" : """{"type":"set","elements":[{"name":"m"}]}""";
+        (int Status, ElementWriteOutcome Outcome)[] ends =
+        [
+            (200, new ElementWriteOutcome.Done(1)),
+            (400, new ElementWriteOutcome.Invalid("d")),
+            (409, new ElementWriteOutcome.Invalid("d") { IsWrongType = true }),
+            (413, new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, "d")),
+            (429, new ElementWriteOutcome.NotDone(NotDoneReason.Overloaded, "d")),
+            (503, new ElementWriteOutcome.NotDone(NotDoneReason.DiskFull, "d")),
+            (504, new ElementWriteOutcome.Unknown("d")),
+        ];
+        return ends.Select(end => new Scene(
+                method,
+                path,
+                end.Status,
+                door => door.Store.NextElementWrite = end.Outcome,
+                null,
+                new StringContent(body)
+            ))
+            .Append(new(method, path, 500, door => door.Store.Fault = new InvalidOperationException(), null, new StringContent(body)));
+    }
 
     private static IEnumerable<Scene> Several(string method) =>
         [

@@ -7,6 +7,7 @@ internal sealed class ScriptedToystore : IToystore
 {
     private readonly Lock _lock = new(); // guards everything below: requests come on any thread
     private readonly Dictionary<Key, Value> _values = [];
+    private readonly InMemoryToystore _collections = new();
     private int _writes;
 
     public ReadOutcome? NextRead { get; set; }
@@ -14,6 +15,13 @@ internal sealed class ScriptedToystore : IToystore
     public WriteOutcome? NextWrite { get; set; }
 
     public ListOutcome? NextList { get; set; }
+
+    public ElementReadOutcome? NextElements { get; set; }
+
+    public ElementWriteOutcome? NextElementWrite { get; set; }
+
+    /// <summary>Returns the outcome to report for elements that were added.</summary>
+    public Func<ElementWriteOutcome, ElementWriteOutcome> AfterAdding { get; set; } = static outcome => outcome;
 
     public Exception? Fault { get; set; }
 
@@ -98,6 +106,38 @@ internal sealed class ScriptedToystore : IToystore
             LastList = options;
             return NextList ?? new ListOutcome.Page([.. _values.Keys], null);
         }
+    }
+
+    public async ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await Enter(key, cancellationToken);
+        return NextElements ?? await _collections.GetElementsAsync(key, options, cancellationToken);
+    }
+
+    public async ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await Enter(key, cancellationToken);
+        return NextElementWrite ?? AfterAdding(await _collections.AddElementsAsync(key, type, elements, options, cancellationToken));
+    }
+
+    public async ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await Enter(key, cancellationToken);
+        return NextElementWrite ?? await _collections.RemoveElementsAsync(key, names, cancellationToken);
     }
 
     private ContextToken Token => new($"ctx-{_writes}");
