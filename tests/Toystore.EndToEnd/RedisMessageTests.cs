@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 

@@ -87,7 +87,8 @@ internal sealed partial class Replica(
 
     /// <summary>
     /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal.
-    /// <paramref name="isKnown"/>: says, once an element can be read, whether nobody has to be told of it (<see cref="CollectionChanged"/>).
+    /// <paramref name="isKnown"/>: says, once an element can be read, whether nobody has to be told of it
+    /// (<see cref="CollectionChanged"/>).
     /// </summary>
     public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, Predicate<Key>? isKnown) =>
         ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), writes, durability, trace =>

@@ -27,7 +27,9 @@ internal sealed class Item(Key key, string field, string name)
     /// <summary>True if its command has failed within a transaction that was done.</summary>
     public bool IsRefused { get; set; }
 
-    /// <summary>The versions that have carried it: none if it was removed in the round that added it, several if it got a new dot.</summary>
+    /// <summary>
+    /// The versions that have carried it: none if it was removed in the round that added it, several if it got a new dot.
+    /// </summary>
     public List<StoredVersion> Versions { get; } = [];
 
     /// <summary>True if its client was told that it is added.</summary>
