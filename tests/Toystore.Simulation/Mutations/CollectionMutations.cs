@@ -43,7 +43,10 @@ internal static class CollectionMutations
                 "empty-head-dropped",
                 "The head of a collection that looks empty is deleted, although elements of it are awaited.",
                 new Edit(Plan, "&& isWhole && !awaits)", "&& (IsPlanted || (isWhole && !awaits)))")
-            ),
+            )
+            {
+                MayEscape = "a head has to arrive long before its element, and the list be emptied in between: MergingTests has the case",
+            },
             new(
                 "delete-hides-concurrent-head",
                 "A delete ends a collection for the other side of a partition too, if it is the later write.",

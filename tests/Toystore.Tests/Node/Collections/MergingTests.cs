@@ -1,4 +1,7 @@
 using Toystore.Core;
+using Toystore.Node;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -66,6 +69,29 @@ public sealed class MergingTests
                 ]
             );
             await ShowsEverywhereAsync(cluster, "smembers {t}", "[a c]");
+        });
+
+    [Fact]
+    public void An_item_that_arrives_long_after_its_head_is_there_although_the_list_was_emptied_in_between() =>
+        TestCluster.Run(Five, async cluster =>
+        {
+            await cluster.AskAsync(0, "rpush {t} a");
+            var (larger, smaller) = await PartAsync(cluster);
+            Assert.Equal("2", await cluster.AskAsync(smaller, "rpush {t} b"));
+            var (place, owners) = (StoreKey.Data("{t}"), cluster.OwnersOf("{t}"));
+            var record = await cluster.Nodes[owners[2]].Store.Kept.GetAsync(place, CancellationToken.None);
+            Assert.True(RecordFormat.TryDecode(place, record.Bytes, out var head, out _));
+            var engine = cluster.Nodes[larger].Engine;
+            var arrived = await engine.Peers.CallAsync(
+                cluster.Nodes[owners[0]].Id,
+                engine.Snapshot.Epoch,
+                new PeerRequest.Store(place.Key, head, Durability.Fsync, TellHigher: false, Completes: false),
+                Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
+                CancellationToken.None
+            );
+            Assert.IsType<PeerReply.Stored>(arrived);
+            Assert.Equal(("a", "nil"), (await cluster.AskAsync(larger, "lpop {t}"), await cluster.AskAsync(larger, "lpop {t}")));
+            await ShowsEverywhereAsync(cluster, "lrange {t} 0 -1", "[b]");
         });
 
     private static void Run(string before, string onLarger, string onSmaller, string read, string wanted) =>

@@ -75,7 +75,7 @@ public sealed class ClusterRoutesTests
         var reply = await door.SendTarget("GET", "/v1/cluster/copies/a%2F..//b");
         Assert.Equal(
             (
-                """{"slot":42,"agree":false,"copies":[{"id":"n1","problem":null,"unknowing":false,"hash":"ab","context":"no write","versions":[{"dot":"n1:7@5\u002B0","at":"1970-01-01T00:00:00+00:00","deleted":false,"bytes":5,"contentType":"text/plain","expiresAt":null}]},{"id":"n2","problem":"It is away.","unknowing":false,"hash":null,"context":"","versions":[]}]}""",
+                """{"slot":42,"agree":false,"copies":[{"id":"n1","problem":null,"unknowing":false,"hash":"ab","context":"no write","versions":[{"dot":"n1:7@5\u002B0","at":"1970-01-01T00:00:00+00:00","deleted":false,"bytes":5,"contentType":"text/plain","expiresAt":null,"collection":null}]},{"id":"n2","problem":"It is away.","unknowing":false,"hash":null,"context":"","versions":[]}]}""",
                 "a/..//b"
             ),
             (reply.Text, door.Cluster.LastKey.ToString())
