@@ -63,7 +63,7 @@ internal static class FoundLate
         ["refilled-by-one"] = 818,
         ["replace-asks-nobody"] = 7_000_079,
         ["requests-without-bound"] = 27,
-        ["retried-condition-replaces-more"] = 9_000_088,
+        ["retried-condition-replaces-more"] = 9_000_288,
         ["retried-last-write-not-minted-anew"] = 9_000_355,
         ["roll-back-not-noticed"] = 163,
         ["rows-are-equal"] = 11,
