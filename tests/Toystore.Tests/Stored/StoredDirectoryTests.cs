@@ -227,9 +227,10 @@ public sealed class StoredDirectoryTests : IDisposable
         {
             var value = new Value("new"u8.ToArray()) { ContentEncoding = encoding };
 
-            // A machine that stood still for a while refuses writes for a moment.
+            // A machine that stood still for a while fails writes for a moment. A retry without the id would leave a sibling.
+            var options = new WriteOptions { Timeout = TimeSpan.FromSeconds(30), RequestId = Guid.NewGuid() };
             await RedisServer.UntilAsync($"'{key}' is written", async () =>
-                await Nodes[2].PutAsync(key, value, new WriteOptions { Timeout = TimeSpan.FromSeconds(30) }, Cancel) is WriteOutcome.Done
+                await Nodes[2].PutAsync(key, value, options, Cancel) is WriteOutcome.Done
             );
             foreach (var node in Nodes)
             {
