@@ -155,6 +155,7 @@ public sealed class StoreBatch
     private StoreChange _only;
     private StoreChange[]? _changes;
     private int _count;
+    private bool _makesRoom;
 
     /// <summary>The changes, in order. If a key has several, the last one counts.</summary>
     public ReadOnlySpan<StoreChange> Changes => _count == 1 ? new ReadOnlySpan<StoreChange>(in _only) : _changes.AsSpan(0, _count);
@@ -163,7 +164,11 @@ public sealed class StoreBatch
     /// True if the batch leaves less data than before, or will once its tombstones are purged. Like a batch that only deletes, it may use
     /// part of the room that is kept in reserve.
     /// </summary>
-    public bool MakesRoom { get; init; }
+    public bool MakesRoom
+    {
+        get => _makesRoom;
+        init => _makesRoom = value;
+    }
 
     /// <summary>The total length of the keys and values.</summary>
     public long Bytes { get; private set; }
@@ -180,6 +185,13 @@ public sealed class StoreBatch
     /// </summary>
     public StoreBatch Delete(StoreKey key, TreeChange tree = default) => Add(new StoreChange(key, default, Delete: true) { Tree = tree });
 
+    /// <summary>Adds a change. The batch makes room only if all of its changes do.</summary>
+    internal void Add(in StoreChange change, bool makesRoom)
+    {
+        _makesRoom &= makesRoom;
+        Add(change);
+    }
+
     internal StoreBatch Add(in StoreChange change)
     {
         if (_count == 0)
@@ -190,7 +202,7 @@ public sealed class StoreBatch
         {
             if (_changes is null || _count == _changes.Length)
             {
-                Array.Resize(ref _changes, Math.Max(_count * 2, Math.Max(4, Expected)));
+                Array.Resize(ref _changes, Math.Max(_count * 2, Expected > 0 ? Expected : 4));
             }
 
             if (_count == 1)

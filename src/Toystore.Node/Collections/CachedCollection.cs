@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Commands;
@@ -17,8 +18,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     private const int ArrivalsMax = 4096; // reading more records one by one takes longer than a request waits
     private const int BytesOfEntry = 700;
 
-    private readonly Lock _lock = new(); // guards the arrivals
-    private HashSet<Key>? _arrivals;
+    private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
 
     /// <summary>The key of the collection.</summary>
@@ -57,7 +57,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     public Task Loading { get; set; } = Task.CompletedTask;
 
     /// <summary>True if records have arrived that have not been read.</summary>
-    public bool HasArrivals => Volatile.Read(ref _arrivals) is not null;
+    public bool HasArrivals => !Volatile.Read(ref _arrivals).IsEmpty;
 
     /// <summary>True if this is of use for a head, in a slot that last changed in this topology.</summary>
     public bool Suits(CollectionHead head, ulong slotSince) =>
@@ -68,22 +68,12 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public bool NoteArrival(Key record)
     {
-        lock (_lock)
-        {
-            (_arrivals ??= []).Add(record);
-            return _arrivals.Count <= ArrivalsMax || !Loading.IsCompleted;
-        }
+        ImmutableInterlocked.Update(ref _arrivals, static (arrivals, added) => arrivals.Add(added), record);
+        return _arrivals.Count <= ArrivalsMax || !Loading.IsCompleted;
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>
-    public List<Key> TakeArrivals()
-    {
-        lock (_lock)
-        {
-            (var arrivals, _arrivals) = (_arrivals, null);
-            return [.. arrivals ?? []];
-        }
-    }
+    public List<Key> TakeArrivals() => [.. Interlocked.Exchange(ref _arrivals, [])];
 
     /// <summary>Takes in what a record holds.</summary>
     public void Take(Key record, Container container)

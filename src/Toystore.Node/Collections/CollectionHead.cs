@@ -35,29 +35,13 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// Returns the head that the versions of a record make together; null if there is none, or if a string was written later. The last
     /// write decides the type. The result has expired only if all generations have.
     /// </summary>
-    public static CollectionHead? Of(Container container, UnixTime now)
-    {
-        if (container.Siblings is [var only])
+    public static CollectionHead? Of(Container container, UnixTime now) =>
+        container.Siblings switch
         {
-            return Read(only);
-        }
-
-        var heads = new List<CollectionHead>();
-        foreach (var sibling in container.Siblings)
-        {
-            if (sibling.Kind is ValueKind.Bytes or ValueKind.Counter)
-            {
-                heads.Clear();
-            }
-            else if (Read(sibling) is { } head)
-            {
-                heads.Add(head);
-            }
-        }
-
-        var living = heads.FindAll(head => head.Generations.Any(generation => LastExpiryOf(heads, generation).IsAlive(now)));
-        return living.Count == 0 ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, living[^1].Type, now);
-    }
+            [] => null,
+            [var only] => Read(only),
+            _ => OfSeveral(container, now),
+        };
 
     /// <summary>Reads a version of a record; null if it is no head.</summary>
     public static CollectionHead? Read(Sibling version)
@@ -108,6 +92,25 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         }
 
         return new Value(bytes.WrittenMemory, null, ExpiresAt?.ToDateTimeOffset());
+    }
+
+    private static CollectionHead? OfSeveral(Container container, UnixTime now)
+    {
+        var heads = new List<CollectionHead>();
+        foreach (var sibling in container.Siblings)
+        {
+            if (sibling.Kind is ValueKind.Bytes or ValueKind.Counter)
+            {
+                heads.Clear();
+            }
+            else if (Read(sibling) is { } head)
+            {
+                heads.Add(head);
+            }
+        }
+
+        var living = heads.FindAll(head => head.Generations.Any(generation => LastExpiryOf(heads, generation).IsAlive(now)));
+        return living.Count == 0 ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, living[^1].Type, now);
     }
 
     // Of equal times the last write counts.

@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Commands;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -22,6 +24,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             : new(Errors.Arity(command.Name));
 
     /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply> RunAsync(Job job)
     {
         if (Problem() is { } problem)
@@ -36,7 +39,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
         try
         {
-            (job.IsWrite ? parts.Counters.CountWrite : (Action)parts.Counters.CountRead)();
+            Count(job);
             var began = parts.Time.GetTimestamp();
             var reply = await RouteAsync(job);
             parts.Foreground.Observe(began);
@@ -80,7 +83,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
                 return reply;
             }
 
-            if (!await UntilChangeAsync(job.Keys(), changes, deadline, ended))
+            if (!await UntilChangeAsync([.. job.Keys], changes, deadline, ended))
             {
                 return Reply.NullArray.Instance;
             }
@@ -95,11 +98,25 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         : parts.IsInDoubt() ? new Reply.Error($"CLUSTERDOWN {Router.InDoubt}")
         : null;
 
+    private void Count(Job job)
+    {
+        if (job.IsWrite)
+        {
+            parts.Counters.CountWrite();
+        }
+        else
+        {
+            parts.Counters.CountRead();
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply> RouteAsync(Job job)
     {
-        var keys = job.Keys();
-        var slot = keys.Count > 0 ? Slot.Of(keys[0]) : default;
-        if (!keys.TrueForAll(key => Slot.Of(key) == slot))
+        var hasSlot = !job.Keys.IsEmpty;
+        var slot = hasSlot ? Slot.Of(job.Keys[0]) : default;
+        var foreign = job.KeysOutside(slot);
+        if (foreign is not null)
         {
             if (job.IsOfOneSlot)
             {
@@ -113,12 +130,12 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             }
 
             slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
+            foreign = job.KeysOutside(slot);
         }
 
-        var foreign = keys.FindAll(key => Slot.Of(key) != slot);
         for (var tries = 0; tries < TriesMax; tries++)
         {
-            job = foreign.Count > 0 ? job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign)] } : job;
+            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign)] };
             var reply = await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
@@ -129,9 +146,9 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             {
                 foreign = [.. needed];
             }
-            else if (keys.Count == 0)
+            else if (!hasSlot)
             {
-                (keys, slot) = ([needed[0]], Slot.Of(needed[0])); // a script that names no key runs where its first one is
+                (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
             }
             else
             {
@@ -148,7 +165,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         foreach (var some in keys.Distinct().Chunk(FetchesAtOnce))
         {
             var replies = await Task.WhenAll(
-                some.Select(key => jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()])))
+                some.Select(key => jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()])).AsTask())
             );
             dumps.AddRange(
                 replies.FirstOrDefault(static reply => reply is Reply.Error) is { } problem

@@ -16,39 +16,48 @@ namespace Toystore.Node.Collections;
 /// <param name="since">The number of the topology in which the slot last changed.</param>
 internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime floor, ulong since)
 {
-    private readonly List<PlannedWrite> _heads = [];
+    private readonly List<PlannedWrite> _heads = new(1);
     private readonly List<PlannedWrite> _elements = [];
     private readonly List<PlannedWrite> _deletes = [];
 
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes => [.. _heads, .. _elements, .. _deletes];
 
+    /// <summary>The messages to publish once the writes are done; null if there are none.</summary>
+    public List<Change.Message>? Messages { get; private set; }
+
     /// <summary>
-    /// The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them.
+    /// The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them. Null if
+    /// there are none.
     /// </summary>
-    public IEnumerable<PlannedWrite> Leftovers { get; private set; } = [];
+    public IEnumerable<PlannedWrite>? Leftovers { get; private set; }
 
     /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>
-    public List<(Key Key, CachedCollection? Cached)> Changed { get; } = [];
+    public List<(Key Key, CachedCollection? Cached)> Changed { get; } = new(1);
 
     /// <summary>Plans the writes of a keyspace. The collections in memory count as stored from now on: evict them if that fails.</summary>
     public void Add(Keyspace keys)
     {
-        // The first change of a name has the element that is stored.
-        var stored = new Dictionary<OpenKey, Dictionary<Element, Element?>>();
-        foreach (var change in keys.Journal)
+        for (var index = 0; index < keys.Journal.Count; index++)
         {
-            if (change is Change.OfElement(var key, var collection, var before, var after) && collection == key.Found.Collection)
+            switch (keys.Journal[index])
             {
-                (stored.GetValueOrDefault(key) ?? (stored[key] = new(Collection.NameComparer.Instance))).TryAdd((before ?? after)!, before);
+                case Change.OfElement(StoredKey key, var collection, var before, var after) when collection == key.Found.Collection:
+                    (key.Replaced ??= new(Collection.NameComparer.Instance)).TryAdd((before ?? after)!, before);
+                    break;
+                case Change.Message message:
+                    (Messages ??= []).Add(message);
+                    break;
+                default:
+                    break;
             }
         }
 
-        foreach (var key in keys.Keys.Values)
+        foreach (var key in keys.Keys)
         {
             if (key.Changes > 0)
             {
-                Add((StoredKey)key, stored.GetValueOrDefault(key) ?? []);
+                Add((StoredKey)key);
             }
         }
     }
@@ -72,12 +81,12 @@ internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime flo
         };
     }
 
-    private void Add(StoredKey key, Dictionary<Element, Element?> changed)
+    private void Add(StoredKey key)
     {
         var (old, collection) = (key.Cached, key.Content.Collection);
         if (collection is not null && collection == old?.Collection)
         {
-            foreach (var (named, before) in changed)
+            foreach (var (named, before) in key.Replaced ?? [])
             {
                 AddElement(old, before, collection.Find(named.Name.Span));
             }
@@ -108,13 +117,16 @@ internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime flo
 
         if (old is not null)
         {
-            // A name that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
-            var ended = old.Collection.All.Where(element => !changed.ContainsKey(element)).Concat(changed.Values.OfType<Element>());
-            var removed = collection is { Count: > 0 }
-                ? ended.Where(element => collection.Find(element.Name.Span) is null).ToList()
-                : ended;
-            Leftovers = Leftovers.Concat(removed.Select(element => Removal(old.Records, element)));
+            AddLeftovers(old, key.Replaced ?? [], collection);
         }
+    }
+
+    // A name that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
+    private void AddLeftovers(CachedCollection old, Dictionary<Element, Element?> replaced, Collection? next)
+    {
+        var ended = old.Collection.All.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values.OfType<Element>());
+        var removed = next is { Count: > 0 } ? ended.Where(element => next.Find(element.Name.Span) is null).ToList() : ended;
+        Leftovers = (Leftovers ?? []).Concat(removed.Select(element => Removal(old.Records, element)));
     }
 
     // `isOfOther`: true if the element before belongs to the collection that this one replaces.
@@ -173,7 +185,7 @@ internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime flo
 }
 
 /// <summary>The write of one record.</summary>
-internal readonly record struct PlannedWrite(Key Key, ClientWrite Write)
+internal sealed record PlannedWrite(Key Key, ClientWrite Write)
 {
     /// <summary>The element in memory that is written, and has to learn its dot; null for any other write.</summary>
     public Element? Element { get; init; }

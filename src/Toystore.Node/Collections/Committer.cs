@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Tasks;
 
@@ -20,16 +22,17 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
     /// <summary>
     /// Carries out a plan. Null if nothing was stored and the commands have to run again, since a key or its slot has changed.
     /// </summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteOutcome?> CommitAsync(ClusterSnapshot cluster, CommitPlan plan, bool isStep, Deadline deadline)
     {
-        var (writes, leftovers) = (plan.Writes, plan.Leftovers.GetEnumerator());
-        writes.AddRange(Next(leftovers, Math.Min(LeftoversAtOnce, RecordsMax - writes.Count)));
+        var (writes, leftovers) = (plan.Writes, plan.Leftovers?.GetEnumerator());
+        if (leftovers is not null)
+        {
+            writes.AddRange(Next(leftovers, Math.Min(LeftoversAtOnce, RecordsMax - writes.Count)));
+        }
 
-        // Other owners may acknowledge long before this node's disk shows the records. A collection that is loaded meanwhile lacks them.
-        var written = plan.Changed.ToDictionary();
-        Predicate<Key> isKnown = record =>
-            ElementKeys.TryGetCollection(record, out var key) && cache.Find(key) == written.GetValueOrDefault(key);
-        WriteOutcome? outcome = new WriteOutcome.Done(default, 0, parts.Limits.Durability);
+        WriteOutcome? outcome = null;
+        var isKnown = KnownBy(plan);
         for (var first = 0; first < writes.Count; )
         {
             var (end, bytes) = (first, 0L);
@@ -40,7 +43,8 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
 
             // The first batch must not begin once its client may have been told that its outcome is unknown.
             var until = Deadline.After(parts.Limits.TimeoutOf(bytes + (500L * (end - first))), parts.Time);
-            outcome = await WriteAsync(cluster, writes[first..end], isStep, first == 0 ? deadline : until, until, isKnown);
+            var some = end - first == writes.Count ? writes : writes[first..end];
+            outcome = await WriteAsync(cluster, some, isStep, first == 0 ? deadline : until, until, isKnown);
             if (outcome is not WriteOutcome.Done)
             {
                 return first == 0
@@ -51,8 +55,19 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             first = end;
         }
 
-        _ = RemoveAsync(leftovers);
-        return outcome;
+        if (leftovers is not null)
+        {
+            _ = RemoveAsync(leftovers);
+        }
+
+        return outcome ?? new WriteOutcome.Done(default, 0, parts.Limits.Durability);
+    }
+
+    // Other owners may acknowledge long before this node's disk shows the records. A collection that is loaded meanwhile lacks them.
+    private Predicate<Key> KnownBy(CommitPlan plan)
+    {
+        var (only, all) = (plan.Changed is [var one] ? one.Cached : null, plan.Changed.Count > 1 ? plan.Changed.ToDictionary() : null);
+        return record => ElementKeys.TryGetCollection(record, out var key) && cache.Find(key) == (only ?? all?.GetValueOrDefault(key));
     }
 
     private static List<PlannedWrite> Next(IEnumerator<PlannedWrite> writes, int count)
@@ -66,6 +81,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
         return next;
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome?> WriteAsync(
         ClusterSnapshot cluster,
         List<PlannedWrite> writes,
@@ -75,19 +91,16 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
         Predicate<Key>? isKnown
     )
     {
-        var batch = new RecordBatch(
-            [.. writes.Select(static write => write.Key)],
-            [.. writes.Select(static write => write.Write)],
-            isStep,
-            toBegin
-        )
+        var batch = new RecordBatch(new Key[writes.Count], new ClientWrite[writes.Count], isStep, toBegin) { IsKnown = isKnown };
+        for (var index = 0; index < writes.Count; index++)
         {
-            IsKnown = isKnown,
-        };
-        var (outcome, dots) = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
-        for (var index = 0; index < dots.Length; index++)
+            (batch.Keys[index], batch.Writes[index]) = writes[index];
+        }
+
+        var (outcome, local) = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
+        for (var index = 0; index < local.Length; index++)
         {
-            writes[index].Element?.Dot = dots[index];
+            writes[index].Element?.Dot = local[index].Newest;
         }
 
         return outcome;

@@ -9,13 +9,12 @@ namespace Toystore.Node.Collections;
 /// <summary>
 /// The records of one collection's elements (docs/protocols/collections.md).
 /// <code>
-/// key      the prefix of ElementKeys | 0 | name                 or, for a name of more than 512 bytes:  prefix | 1 | SHA-256 of the name
-/// value    u64 generation | u64 stamp | value                                                           ... stamp | i32 length | name |
-/// value
+/// key      the prefix of ElementKeys | 0 | name      or, for a name of more than 512 bytes:  prefix | 1 | SHA-256 of the name
+/// value    u64 generation | u64 stamp | value                                                ... stamp | i32 length | name | value
 /// </code>
 /// A stamp is a random number for each write. Their sum is the digest of the collection, known before any dot is.
 /// </summary>
-internal sealed class ElementRecords(Key collection)
+internal readonly struct ElementRecords(Key collection)
 {
     private const int NameBytesMax = 512;
     private const int HeaderBytes = 2 * sizeof(ulong);

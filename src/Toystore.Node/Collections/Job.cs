@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Commands;
 
 namespace Toystore.Node.Collections;
@@ -7,6 +9,8 @@ namespace Toystore.Node.Collections;
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
 internal sealed record Job(IReadOnlyList<WordList> Commands)
 {
+    private Summary? _summary; // made when it is first needed, since a job passes many who ask
+
     /// <summary>True for a transaction. Its reply is an array, or a null if a watched key has changed.</summary>
     public bool IsTransaction { get; init; }
 
@@ -17,41 +21,78 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public IReadOnlyList<(Key Key, Reply Dump)> Foreign { get; init; } = [];
 
     /// <summary>True if the job may change keys.</summary>
-    public bool IsWrite => Commands.Any(static request => CommandOf(request).IsWrite);
+    public bool IsWrite => Summed.IsWrite;
 
     /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
-    public bool IsStep => Watched.Count > 0 || Commands.Any(static request => CommandOf(request).IsStep(request));
+    public bool IsStep => Summed.IsStep;
 
     /// <summary>True if the job may use keys of its own slot only.</summary>
     public bool IsOfOneSlot => IsTransaction || CommandOf(Commands[0]).IsOfOneSlot;
 
     /// <summary>The length of all words, in bytes.</summary>
-    public long Bytes => Commands.Sum(static request => request.All.Sum(static word => (long)word.Length));
+    public long Bytes => Summed.Bytes;
+
+    /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
+    public ReadOnlySpan<Key> Keys => CollectionsMarshal.AsSpan(Summed.Keys);
+
+    private Summary Summed => _summary ??= Sum();
 
     /// <summary>Returns the command that a request of a job asks for.</summary>
     public static StoreCommand CommandOf(Words request) => StoreCommands.Find(request.Word(0))!;
 
-    /// <summary>Returns the keys that the job names. Words that are no valid keys are left to their commands.</summary>
-    public List<Key> Keys()
+    /// <summary>Returns the keys that the job names outside a slot; null if there are none.</summary>
+    public List<Key>? KeysOutside(Slot slot)
     {
-        var keys = new List<Key>(Watched.Count + 1);
-        keys.AddRange(Watched.Select(static watched => watched.Key));
-        foreach (var request in Commands)
+        List<Key>? outside = null;
+        foreach (var key in Keys)
         {
-            foreach (var index in CommandOf(request).KeysOf(request))
+            if (Slot.Of(key) != slot)
             {
-                if (Key.TryCreate(request[index], out var key))
+                (outside ??= []).Add(key);
+            }
+        }
+
+        return outside;
+    }
+
+    private Summary Sum()
+    {
+        var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, Watched.Count > 0, 0L);
+        for (var index = 0; index < Watched.Count; index++)
+        {
+            keys.Add(Watched[index].Key);
+        }
+
+        for (var index = 0; index < Commands.Count; index++)
+        {
+            var (request, command) = (Commands[index], CommandOf(Commands[index]));
+            isWrite |= command.IsWrite;
+            isStep |= command.IsStep(request);
+            for (var word = 0; word < request.Count; word++)
+            {
+                bytes += request[word].Length;
+            }
+
+            foreach (var word in command.KeysOf(request))
+            {
+                if (Key.TryCreate(request[word], out var key))
                 {
                     keys.Add(key);
                 }
             }
         }
 
-        return keys;
+        return new Summary(keys, isWrite, isStep, bytes);
     }
+
+    private readonly record struct Summary(List<Key> Keys, bool IsWrite, bool IsStep, long Bytes);
 }
 
 /// <summary>Jobs of one slot that a node has sent together.</summary>
 /// <param name="Jobs">The jobs, in the order in which they have to run.</param>
 /// <param name="IsToDeputy">True if an earlier owner was passed over that may be alive, so that no job may be a step.</param>
-internal sealed record JobBatch(IReadOnlyList<Job> Jobs, bool IsToDeputy);
+internal sealed record JobBatch(Job[] Jobs, bool IsToDeputy)
+{
+    /// <summary>True if any job may change keys.</summary>
+    public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
+}

@@ -46,7 +46,7 @@ internal static class JobCodec
         var bytes = new ArrayBufferWriter<byte>();
         var to = new ByteWriter(bytes);
         to.Bool(batch.IsToDeputy);
-        to.Count(batch.Jobs.Count);
+        to.Count(batch.Jobs.Length);
         foreach (var job in batch.Jobs)
         {
             Write(to, job);

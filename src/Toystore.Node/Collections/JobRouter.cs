@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -5,6 +6,7 @@ using Toystore.Node.Commands;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -21,6 +23,9 @@ internal sealed class JobRouter
 
     private static readonly Reply Late = new Reply.Error("TRYAGAIN Other commands of the slot were before this one, and its time was up.");
     private static readonly Reply Busy = new Reply.Error("TRYAGAIN The key is still being read from the disk, or its owners are changing.");
+    private static readonly Reply TooLarge = new Reply.Error(
+        $"ERR A command or a transaction has at most {JobCodec.BytesMax >> 20} MiB, with the keys of other slots that it reads."
+    );
 
     private readonly CoordinationParts _parts;
     private readonly JobRunner _runner;
@@ -32,19 +37,39 @@ internal sealed class JobRouter
     private TimeSpan Timeout => 2 * _parts.Limits.Timeout;
 
     /// <summary>Runs a job after those that were given before for its slot.</summary>
-    public Task<Reply> RunAsync(Slot slot, Job job) => _queues.RunAsync(slot, (job, Deadline.After(Timeout, _parts.Time)));
+    public ValueTask<Reply> RunAsync(Slot slot, Job job) => _queues.RunAsync(slot, (job, Deadline.After(Timeout, _parts.Time)));
 
     /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
     public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
         (await SendAsync(slot, [(job, Deadline.After(Timeout, _parts.Time))]))[0];
 
-    private static long BytesOf(Job job) => job.Bytes + job.Foreign.Sum(static foreign => JobCodec.SizeBound(foreign.Dump));
+    private static long BytesOf(Job job) =>
+        job.Bytes + (job.Foreign.Count == 0 ? 0 : job.Foreign.Sum(static foreign => JobCodec.SizeBound(foreign.Dump)));
 
-    private static Reply[] Each(IReadOnlyList<Job> jobs, Func<Job, Reply> reply) => [.. jobs.Select(reply)];
-
-    private async ValueTask<Reply[]> SendAsync(Slot slot, List<(Job Job, Deadline Deadline)> waiting)
+    // Returns as many of the first jobs as one batch has room for, at least one, and their length in bytes.
+    private static (Job[] Jobs, long Bytes) FirstOf(ReadOnlySpan<(Job Job, Deadline Deadline)> waiting)
     {
-        var replies = new Reply[waiting.Count];
+        var (count, bytes) = (1, BytesOf(waiting[0].Job));
+        while (count < waiting.Length && bytes + BytesOf(waiting[count].Job) is var more and < BatchBytesMax)
+        {
+            (count, bytes) = (count + 1, more);
+        }
+
+        var jobs = new Job[count];
+        for (var index = 0; index < count; index++)
+        {
+            jobs[index] = waiting[index].Job;
+        }
+
+        return (jobs, bytes);
+    }
+
+    private static Reply[] Each(Job[] jobs, Reply reply) => [.. Enumerable.Repeat(reply, jobs.Length)];
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Reply[]> SendAsync(Slot slot, (Job Job, Deadline Deadline)[] waiting)
+    {
+        var replies = new Reply[waiting.Length];
         var (done, patience) = (0, Deadline.After(LoadingMax, _parts.Time));
         for (; done < replies.Length && waiting[done].Deadline.HasPassed(_parts.Time); done++)
         {
@@ -53,30 +78,14 @@ internal sealed class JobRouter
 
         while (done < replies.Length)
         {
-            var (jobs, bytes) = (new List<Job>(), 0L);
-            for (
-                ;
-                done + jobs.Count < replies.Length && (jobs.Count == 0 || bytes + BytesOf(waiting[done + jobs.Count].Job) < BatchBytesMax);
-
-            )
-            {
-                jobs.Add(waiting[done + jobs.Count].Job);
-                bytes += BytesOf(jobs[^1]);
-            }
-
+            var (jobs, bytes) = FirstOf(waiting.AsSpan(done));
             var some =
-                bytes > JobCodec.BytesMax
-                    ?
-                    [
-                        new Reply.Error(
-                            $"ERR A command or a transaction has at most {JobCodec.BytesMax >> 20} MiB, with the keys of other slots that it reads."
-                        ),
-                    ]
-                : patience.HasPassed(_parts.Time) ? Each(jobs, static _ => Busy)
+                bytes > JobCodec.BytesMax ? [TooLarge]
+                : patience.HasPassed(_parts.Time) ? Each(jobs, Busy)
                 : await SendAsync(slot, jobs, Deadline.After(_parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * bytes), _parts.Time));
-            foreach (var reply in some)
+            for (var index = 0; index < some.Count; index++)
             {
-                replies[done++] = reply;
+                replies[done++] = some[index];
             }
 
             if (some.Count == 0)
@@ -89,7 +98,8 @@ internal sealed class JobRouter
     }
 
     // Returns the replies of the first jobs. The others have not run.
-    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot slot, List<Job> jobs, Deadline deadline)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot slot, Job[] jobs, Deadline deadline)
     {
         var cluster = _parts.Cluster.Now;
         var (isToDeputy, problem) = (false, "CLUSTERDOWN No owner of the key can be reached; nothing was done.");
@@ -113,13 +123,13 @@ internal sealed class JobRouter
             }
 
             (isToDeputy, problem) = (isToDeputy || mayBeAlive, isOwner ? refusal : problem);
-            if (deadline.HasPassed(_parts.Time) || (isToDeputy && jobs.TrueForAll(static job => job.IsStep)))
+            if (deadline.HasPassed(_parts.Time) || (isToDeputy && Array.TrueForAll(jobs, static job => job.IsStep)))
             {
                 break;
             }
         }
 
-        return Each(jobs, _ => new Reply.Error(problem));
+        return Each(jobs, new Reply.Error(problem));
     }
 
     private static IEnumerable<(NodeId Node, bool IsOwner)> Candidates(ClusterSnapshot cluster, Slot slot)
@@ -132,19 +142,19 @@ internal sealed class JobRouter
             }
         }
 
-        foreach (var standIn in StandIns(cluster, slot))
+        foreach (var standIn in (NodeId[])[.. cluster.Ring.PreferenceList(slot).StandIns])
         {
             yield return (standIn, false);
         }
     }
 
-    private static List<NodeId> StandIns(ClusterSnapshot cluster, Slot slot) => [.. cluster.Ring.PreferenceList(slot).StandIns];
-
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> RunHereAsync(ClusterSnapshot cluster, Slot slot, JobBatch batch, Deadline deadline) =>
         await _runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline) is { } replies
             ? new Attempt(replies)
             : Unwritable(_parts.Store.Writable, _parts.Store.State.Problem);
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> CallAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline)
     {
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch));
@@ -157,7 +167,7 @@ internal sealed class JobRouter
         );
         switch (reply)
         {
-            case PeerReply.Ran(var bytes) when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Count:
+            case PeerReply.Ran(var bytes) when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Length:
                 return new Attempt(replies);
             case PeerReply.StaleEpoch(var theirs):
                 return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await _parts.LearnAsync(newer, deadline) is not null
@@ -170,12 +180,17 @@ internal sealed class JobRouter
             case PeerReply.Unreachable(var detail):
                 return new Attempt(null, $"CLUSTERDOWN {node}: {detail}", _parts.Peers.Health(node).State != PeerState.Refusing);
             default:
-                var lost = $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
-                return batch.Jobs.Any(static job => job.IsWrite)
-                    ? new Attempt(Each(batch.Jobs, job => job.IsWrite ? Errors.MaybeDone(lost) : new Reply.Error($"TRYAGAIN {lost}")))
-                    : new Attempt(null, $"CLUSTERDOWN {lost}", MayBeAlive: true);
+                return Lost(
+                    batch,
+                    $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}"
+                );
         }
     }
+
+    private static Attempt Lost(JobBatch batch, string detail) =>
+        batch.IsWrite
+            ? new Attempt([.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(detail) : new Reply.Error($"TRYAGAIN {detail}"))])
+            : new Attempt(null, $"CLUSTERDOWN {detail}", MayBeAlive: true);
 
     // A node whose store takes no writes decides nothing, so the next owner may.
     private static Attempt Unwritable(Storage.StoreWrite reason, string? detail) =>

@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -11,10 +13,13 @@ namespace Toystore.Node.Collections;
 internal sealed class JobRunner
 {
     private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // then the client's node looks whether the client is still there
+    private static readonly JobBatch NoJobs = new([], IsToDeputy: false);
 
     private readonly CoordinationParts _coordination;
     private readonly Coordinator _coordinator;
     private readonly RoundParts _parts;
+    private readonly Action<Key> _unsettled;
+    private readonly Action<Change.Message> _publish;
     private readonly KeyWaiters _waiters = new();
     private readonly SlotQueues<Request, IReadOnlyList<Reply>> _queues;
 
@@ -32,39 +37,18 @@ internal sealed class JobRunner
     )
     {
         (_coordination, _coordinator, _queues) = (coordination, coordinator, new(RunRoundAsync));
-        _parts = parts with
-        {
-            Committed = (plan, messages) =>
-            {
-                foreach (var (key, cached) in plan.Changed)
-                {
-                    Keep(key, cached);
-                    _waiters.Wake(key);
-                    if (cached is { Collection.Count: 0 })
-                    {
-                        unsettled(key);
-                    }
-                }
-
-                foreach (var message in messages)
-                {
-                    publish(message);
-                }
-            },
-        };
+        (_unsettled, _publish) = (unsettled, publish);
+        _parts = parts with { Committed = Committed };
     }
 
     /// <summary>
     /// Runs jobs, unless their deadline passes before. Returns the replies of the first ones; those after them have not run, and are to be
     /// sent again. Null if nothing has run since this node's store takes no writes, and another owner's may.
     /// </summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<IReadOnlyList<Reply>?> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline)
     {
-        if (
-            !_coordinator.CanStore(new Value(default))
-            && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1
-            && batch.Jobs.Any(static job => job.IsWrite)
-        )
+        if (!_coordinator.CanStore(new Value(default)) && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1 && batch.IsWrite)
         {
             return null;
         }
@@ -78,6 +62,7 @@ internal sealed class JobRunner
     }
 
     /// <summary>Answers a node that has sent jobs.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, ulong since, Deadline deadline) =>
         JobCodec.DecodeJobs(request.Jobs) is not { } batch ? new PeerReply.Failed("the jobs cannot be read by this release")
         : await RunAsync(request.Slot, batch, since, deadline) is { } replies ? new PeerReply.Ran(JobCodec.Encode(replies))
@@ -109,20 +94,35 @@ internal sealed class JobRunner
         }
     }
 
-    private async ValueTask<IReadOnlyList<Reply>[]> RunRoundAsync(Slot slot, List<Request> requests)
+    // A round has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
+    private ValueTask<IReadOnlyList<Reply>[]> RunRoundAsync(Slot slot, Request[] requests)
     {
-        // A round has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
         var (cluster, least) = (_coordination.Cluster.Now, _coordination.Limits.Timeout / 4);
-        var taken = requests.FindAll(request =>
-            request.Deadline.Remaining(_parts.Time) >= least && request.Since == cluster.Topology.SinceOf(slot)
-        );
-        var replies =
-            taken.Count == 0
-                ? []
-                : await new Round(_parts, cluster, slot, taken.MinBy(static request => request.Deadline.Timestamp)!.Deadline).RunAsync(
-                    taken.ConvertAll(static request => request.Batch)
-                );
-        return [.. requests.Select(request => taken.IndexOf(request) is >= 0 and var index ? replies[index] : [])];
+        var (batches, deadline) = (new JobBatch[requests.Length], default(Deadline?));
+        for (var index = 0; index < requests.Length; index++)
+        {
+            var (batch, since, its) = requests[index];
+            var isTaken = its.Remaining(_parts.Time) >= least && since == cluster.Topology.SinceOf(slot);
+            batches[index] = isTaken ? batch : NoJobs;
+            deadline = isTaken && !(deadline?.Timestamp <= its.Timestamp) ? its : deadline;
+        }
+
+        return new Round(_parts, cluster, slot, deadline ?? default).RunAsync(batches);
+    }
+
+    private void Committed(CommitPlan plan)
+    {
+        foreach (var (key, cached) in plan.Changed)
+        {
+            Keep(key, cached);
+            _waiters.Wake(key);
+            if (cached is { Collection.Count: 0 })
+            {
+                _unsettled(key);
+            }
+        }
+
+        plan.Messages?.ForEach(_publish);
     }
 
     private void Keep(Key key, CachedCollection? cached)
@@ -143,12 +143,5 @@ internal sealed class JobRunner
     }
 
     // Since: the number of the topology in which the slot last changed, by which the sender has chosen this node.
-    private sealed class Request(JobBatch batch, ulong since, Deadline deadline)
-    {
-        public JobBatch Batch => batch;
-
-        public ulong Since => since;
-
-        public Deadline Deadline => deadline;
-    }
+    private readonly record struct Request(JobBatch Batch, ulong Since, Deadline Deadline);
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -5,6 +6,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Commands;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -16,7 +18,8 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
     /// <summary>
     /// Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.
     /// </summary>
-    public async Task<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
     {
         if (await ReadAsync(cluster, key, deadline) is not var (record, certainty))
         {
@@ -57,6 +60,7 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
     // would hide that it was written and deleted in between. So a sweep counts as a change.
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<(Container Record, Certainty Certainty)?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
         var slot = Slot.Of(key);
@@ -148,6 +152,9 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
 
     /// <summary>The collection of that head.</summary>
     public CachedCollection? Cached { get; init; }
+
+    /// <summary>The stored element, or none, for each name in that collection that the round has changed; null if it has changed none.</summary>
+    public Dictionary<Element, Element?>? Replaced { get; set; }
 }
 
 /// <summary>The degrees to which a key is known.</summary>

@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Commands;
 using Toystore.Node.Runtime;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -24,21 +26,34 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
 
     private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits);
     private readonly HashSet<Key> _locked = [];
-    private readonly HashSet<Key> _unopened = []; // they are still being loaded, or their slot has changed
-    private readonly List<(List<Reply> Replies, int Index, bool HasChanged)> _afterChange = [];
+    private readonly List<(Key Key, ValueTask<StoredKey?> Opened)> _opening = new(1);
+    private readonly List<(List<Reply> Replies, int Index, bool HasChanged)> _afterChange = new(1);
+    private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
     private bool _hasStep;
 
     /// <summary>
     /// Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.
     /// </summary>
-    public async ValueTask<List<Reply>[]> RunAsync(List<JobBatch> batches)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<IReadOnlyList<Reply>[]> RunAsync(JobBatch[] batches)
     {
-        var replies = new List<Reply>[batches.Count];
+        var replies = new IReadOnlyList<Reply>[batches.Length];
         var isStored = false;
         try
         {
-            await OpenAsync(batches.SelectMany(static batch => batch.Jobs).SelectMany(static job => job.Keys()));
+            foreach (var batch in batches)
+            {
+                foreach (var job in batch.Jobs)
+                {
+                    for (var index = 0; index < job.Keys.Length; index++)
+                    {
+                        await BeginToOpenAsync(job.Keys[index]);
+                    }
+                }
+            }
+
+            await FinishOpeningAsync();
             for (var index = 0; index < replies.Length; index++)
             {
                 replies[index] = await RunAsync(batches[index]);
@@ -52,7 +67,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             _keys.End();
             foreach (var key in _locked)
             {
-                if (!isStored && _keys.Keys.GetValueOrDefault(key) is { Changes: > 0 })
+                if (!isStored && _keys.IfOpen(key) is { Changes: > 0 })
                 {
                     parts.Cache.Remove(key);
                 }
@@ -64,30 +79,45 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
 
     private static bool IsReserved(Key key) => ElementKeys.Has(key.Span);
 
-    private async ValueTask OpenAsync(IEnumerable<Key> keys)
+    private static bool HasReserved(ReadOnlySpan<Key> keys)
     {
-        var opening = new List<(Key Key, Task<StoredKey?> Opened)>();
         foreach (var key in keys)
         {
-            if (Slot.Of(key) != slot || IsReserved(key) || _locked.Contains(key) || _unopened.Contains(key))
+            if (IsReserved(key))
             {
-                continue;
-            }
-
-            // Steps on strings take these locks one at a time, and no other round has this slot. So nobody waits in a circle.
-            var own = Key.From(key.Span.ToArray());
-            if (await parts.Locks.AcquireAsync(own, deadline))
-            {
-                _locked.Add(own);
-                opening.Add((own, parts.Opener.OpenAsync(cluster, own, _keys.Now, deadline)));
-            }
-            else
-            {
-                _unopened.Add(own);
+                return true;
             }
         }
 
-        foreach (var (key, opened) in opening)
+        return false;
+    }
+
+    // Steps on strings take these locks one at a time, and no other round has this slot. So nobody waits in a circle.
+    private async ValueTask BeginToOpenAsync(Key key)
+    {
+        if (_locked.Contains(key) || Slot.Of(key) != slot || IsReserved(key) || _unopened?.Contains(key) == true)
+        {
+            return;
+        }
+
+        var own = Key.From(key.Span.ToArray());
+        if (await parts.Locks.AcquireAsync(own, deadline))
+        {
+            _locked.Add(own);
+#pragma warning disable CA2012 // FinishOpeningAsync awaits each once
+            _opening.Add((own, parts.Opener.OpenAsync(cluster, own, _keys.Now, deadline)));
+#pragma warning restore CA2012
+        }
+        else
+        {
+            (_unopened ??= []).Add(own);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask FinishOpeningAsync()
+    {
+        foreach (var (key, opened) in _opening)
         {
             if (await opened is { } stored)
             {
@@ -96,14 +126,16 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             }
             else
             {
-                _unopened.Add(key);
+                (_unopened ??= []).Add(key);
             }
         }
+
+        _opening.Clear();
     }
 
     private async ValueTask<List<Reply>> RunAsync(JobBatch batch)
     {
-        var replies = new List<Reply>(batch.Jobs.Count);
+        var replies = new List<Reply>(batch.Jobs.Length);
         foreach (var job in batch.Jobs)
         {
             var before = _keys.Journal.Count;
@@ -139,7 +171,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             }
 
             var (reply, missing) = Run(job);
-            if (missing is null || missing.Any(_unopened.Contains))
+            if (missing is null || _unopened?.Overlaps(missing) == true)
             {
                 return reply;
             }
@@ -154,7 +186,12 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
                 return new Reply.Error($"ERR A command may use {KeysMax} keys that it does not name.");
             }
 
-            await OpenAsync(missing);
+            foreach (var key in missing)
+            {
+                await BeginToOpenAsync(key);
+            }
+
+            await FinishOpeningAsync();
         }
     }
 
@@ -162,23 +199,24 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     private (Reply? Reply, IReadOnlyList<Key>? Missing) Run(Job job)
     {
         var before = _keys.Journal.Count;
+        var foreign = job.Foreign.Count == 0 ? [] : job.Foreign.Where(given => Slot.Of(given.Key) != slot).ToArray();
         try
         {
-            foreach (var (key, dump) in job.Foreign.Where(given => Slot.Of(given.Key) != slot))
+            foreach (var (key, dump) in foreign)
             {
                 _keys.Open(new OpenKey(key, NodeCommands.ContentOf(dump) ?? default) { IsForeign = true });
             }
 
-            if (job.Keys().Exists(IsReserved))
+            if (HasReserved(job.Keys))
             {
                 return (Errors.ReservedKey, null);
             }
 
-            _keys.Need(job.Keys());
+            _keys.Need(job.Keys);
             if (!job.IsTransaction)
             {
                 var request = job.Commands[0];
-                return NodeCommands.AsksVersion(request) && job.Keys().Exists(key => _keys[key].Changes > 0)
+                return NodeCommands.AsksVersion(request) && job.Keys is [var key] && _keys[key].Changes > 0
                     ? default
                     : (_keys.Run(request), null);
             }
@@ -194,7 +232,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
         }
         finally
         {
-            foreach (var (key, _) in job.Foreign.Where(given => Slot.Of(given.Key) != slot))
+            foreach (var (key, _) in foreign)
             {
                 _keys.Close(key);
             }
@@ -202,6 +240,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     }
 
     // Returns true if all is stored. Otherwise the replies that rest on a change are replaced, or taken back.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> CommitAsync()
     {
         var plan = new CommitPlan(parts.Random, UnixTime.From(_keys.Now), parts.Floors[slot], cluster.Topology.SinceOf(slot));
@@ -209,7 +248,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
         var outcome = await parts.Committer.CommitAsync(cluster, plan, _hasStep, deadline);
         if (outcome is WriteOutcome.Done)
         {
-            parts.Committed(plan, _keys.Journal.OfType<Change.Message>());
+            parts.Committed(plan);
             return true;
         }
 
@@ -241,6 +280,6 @@ internal sealed record RoundParts(
     TimeProvider Time
 )
 {
-    /// <summary>The action that follows a commit, with the messages that are to be published.</summary>
-    public Action<CommitPlan, IEnumerable<Change.Message>> Committed { get; init; } = static (_, _) => { };
+    /// <summary>The action that follows a commit.</summary>
+    public Action<CommitPlan> Committed { get; init; } = static _ => { };
 }

@@ -13,79 +13,94 @@ namespace Toystore.Node.Collections;
 /// <typeparam name="TItem">The work.</typeparam>
 /// <typeparam name="TResult">The result of an item.</typeparam>
 /// <param name="work">Works on a batch, and returns a result for each item.</param>
-internal sealed class SlotQueues<TItem, TResult>(Func<Slot, List<TItem>, ValueTask<TResult[]>> work)
+internal sealed class SlotQueues<TItem, TResult>(Func<Slot, TItem[], ValueTask<TResult[]>> work)
 {
     private const int BatchItemsMax = 256;
 
-    // Guards the dictionary and the queues in it. A slot in the dictionary is being worked on.
+    // Guards the dictionary and the chains in it. A slot in the dictionary is being worked on.
     private readonly Lock _lock = new();
-    private readonly Dictionary<Slot, Queue<Waiting>> _busy = [];
+    private readonly Dictionary<Slot, (Waiting? First, Waiting? Last)> _busy = [];
 
     /// <summary>Adds an item, and returns its result.</summary>
-    public Task<TResult> RunAsync(Slot slot, TItem item)
+    public ValueTask<TResult> RunAsync(Slot slot, TItem item)
     {
         var waiting = new Waiting(item);
-        bool isFirst;
+        bool isBusy;
         lock (_lock)
         {
-            ref var queue = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out var isBusy);
-            (queue ??= new Queue<Waiting>()).Enqueue(waiting);
-            isFirst = !isBusy;
+            ref var chain = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out isBusy);
+            chain.Last?.Next = waiting;
+            chain = (chain.First ?? waiting, waiting);
         }
 
-        if (isFirst)
+        if (!isBusy)
         {
             _ = WorkAsync(slot);
         }
 
-        return waiting.Task;
+        return waiting.Result;
     }
 
     private async Unawaited WorkAsync(Slot slot)
     {
         await SocketLoop.EndOfRound;
-        while (Next(slot) is { } batch)
+        while (Take(slot) is ({ } waiting, var items))
         {
             TResult[]? results = null;
             Exception? mistake = null;
             try
             {
-                results = await work(slot, batch.ConvertAll(static waiting => waiting.Item));
+                results = await work(slot, items);
             }
             catch (Exception problem)
             {
                 mistake = problem; // it costs this batch, and not the slot
             }
 
-            for (var index = 0; index < batch.Count; index++)
+            for (var index = 0; index < items.Length; index++, waiting = waiting.Next!)
             {
-                _ = results is null ? batch[index].TrySetException(mistake!) : batch[index].TrySetResult(results[index]);
+                waiting.End(results is null ? default! : results[index], mistake);
             }
         }
     }
 
-    private List<Waiting>? Next(Slot slot)
+    // Returns the first waiter of the next batch, and the items of all. Null if none waits: the slot is idle then.
+    private (Waiting? First, TItem[] Items) Take(Slot slot)
     {
         lock (_lock)
         {
-            if (_busy[slot] is not { Count: > 0 } queue)
+            var (first, last) = _busy[slot];
+            var count = 0;
+            for (var next = first; next is not null && count < BatchItemsMax; next = next.Next)
+            {
+                count++;
+            }
+
+            if (count == 0)
             {
                 _busy.Remove(slot);
-                return null;
+                return (null, []);
             }
 
-            var batch = new List<Waiting>(Math.Min(queue.Count, BatchItemsMax));
-            while (batch.Count < BatchItemsMax && queue.TryDequeue(out var next))
+            var (items, rest) = (new TItem[count], first);
+            for (var index = 0; index < count; index++, rest = rest.Next)
             {
-                batch.Add(next);
+                items[index] = rest!.Item;
             }
 
-            return batch;
+            _busy[slot] = (rest, rest is null ? null : last);
+            return (first, items);
         }
     }
 
     private sealed class Waiting(TItem item) : TaskCompletionSource<TResult>
     {
         public TItem Item => item;
+
+        public Waiting? Next { get; set; }
+
+        public ValueTask<TResult> Result => new(Task);
+
+        public void End(TResult result, Exception? mistake) => _ = mistake is null ? TrySetResult(result) : TrySetException(mistake);
     }
 }

@@ -31,7 +31,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public IReadOnlyList<Change> Journal => _journal;
 
     /// <summary>The open keys.</summary>
-    public IReadOnlyDictionary<Key, OpenKey> Keys => _open;
+    public Dictionary<Key, OpenKey>.ValueCollection Keys => _open.Values;
 
     /// <summary>Makes a key available to commands.</summary>
     public void Open(OpenKey key)
@@ -98,13 +98,19 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     }
 
     /// <summary>Makes sure that keys are open, so that a command which finds many of them on its way is run again only once.</summary>
-    public void Need(IEnumerable<Key> keys)
+    public void Need(ReadOnlySpan<Key> keys)
     {
-        if (keys.Where(key => !_open.ContainsKey(key)).Distinct().ToList() is { Count: > 0 } missing)
+        foreach (var key in keys)
         {
-            throw new KeysNeededException(missing);
+            if (!_open.ContainsKey(key))
+            {
+                throw new KeysNeededException([.. keys.ToArray().Where(each => !_open.ContainsKey(each)).Distinct()]);
+            }
         }
     }
+
+    /// <summary>Returns a key if it is open; null otherwise.</summary>
+    public OpenKey? IfOpen(Key key) => _open.GetValueOrDefault(key);
 
     /// <summary>Returns an open key.</summary>
     public OpenKey this[Key key] => _open.TryGetValue(key, out var open) ? open : throw new KeysNeededException([key]);

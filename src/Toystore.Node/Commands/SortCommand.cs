@@ -84,7 +84,7 @@ internal static class SortCommand
 
         // The keys of GET are asked for after LIMIT, so that a page of a long list does not open a key for each of its items.
         var gets = query.Gets.Count > 0 ? query.Gets : [Pattern.Item];
-        keys.Need(page.SelectMany(item => gets.Select(pattern => pattern.KeyOf(item))).OfType<Key>());
+        keys.Need([.. page.SelectMany(item => gets.Select(pattern => pattern.KeyOf(item))).OfType<Key>()]);
         var values = page.SelectMany(item => gets.Select(pattern => pattern.ValueOf(keys, item))).ToList();
         return query.Target is { } target ? Store(keys, target, values) : Reply.Of(values.Select(Reply.OrNull));
     }
@@ -102,7 +102,7 @@ internal static class SortCommand
 
     private static IEnumerable<ReadOnlyMemory<byte>> Sorted(Keyspace keys, List<ReadOnlyMemory<byte>> items, Query query)
     {
-        keys.Need(items.Select(query.By.KeyOf).OfType<Key>());
+        keys.Need([.. items.Select(query.By.KeyOf).OfType<Key>()]);
         var weighed = items.ConvertAll(item =>
         {
             var weight = query.By.ValueOf(keys, item);

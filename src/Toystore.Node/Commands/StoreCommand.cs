@@ -100,21 +100,14 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
 
     /// <summary>Returns the indexes of the keys in a request that has a valid number of words.</summary>
-    public IEnumerable<int> KeysOf(Words request) => FindKeys?.Invoke(request) ?? FixedKeysOf(request.Count);
+    public KeyPlaces KeysOf(Words request) =>
+        FindKeys is { } find ? KeyPlaces.Of([.. find(request)]) : KeyPlaces.Of(KeyFirst, KeyLast, KeyStep, request.Count);
 
     // A keyspace answers at once, so its commands have ended when they return.
     private static Reply Whole(ValueTask<Reply> running) =>
         running.AsTask().GetAwaiter().GetResult() is var reply && reply is Reply.Long many
             ? Whole(many.Others.WholeAsync(many.First))
             : reply;
-
-    private IEnumerable<int> FixedKeysOf(int words)
-    {
-        for (var index = KeyFirst; index > 0 && index <= Math.Min(KeyLast < 0 ? words + KeyLast : KeyLast, words - 1); index += KeyStep)
-        {
-            yield return index;
-        }
-    }
 }
 
 /// <summary>The callers that may send a command.</summary>

@@ -50,8 +50,16 @@ internal abstract partial class CopyWriter<THeld, TTrace>
             }
         }
 
-        var stored = storing is { } begun ? FinishAllAsync(parts, results, begun, follow) : null;
-        return stored is null ? results : Array.ConvertAll(results, result => result with { Stored = new ValueTask<StoreWrite>(stored) });
+        if (storing is { } begun)
+        {
+            var stored = new ValueTask<StoreWrite>(FinishAllAsync(parts, results, begun, follow));
+            for (var index = 0; index < results.Length; index++)
+            {
+                results[index] = results[index] with { Stored = stored };
+            }
+        }
+
+        return results;
     }
 
     private async ValueTask<Part[]> EnterAllAsync(StoreKey[] places)
@@ -124,7 +132,11 @@ internal abstract partial class CopyWriter<THeld, TTrace>
             var ended = writing.IsCompletedSuccessfully ? writing.Result : default(StoreWrite?);
             if (ended is { } outcome && IsRefusal(outcome))
             {
-                Array.ForEach(parts, part => Ended(part.Trace, outcome, followsFailure: false));
+                foreach (var part in parts)
+                {
+                    Ended(part.Trace, outcome, followsFailure: false);
+                }
+
                 return [LocalWrite.Refused(CopyRefusal.NotWritable, outcome)];
             }
 
@@ -139,18 +151,15 @@ internal abstract partial class CopyWriter<THeld, TTrace>
 
     private StoreBatch BatchOf(StoreKey[] places, Part[] parts)
     {
-        var (changes, makeRoom) = (new List<StoreChange>(parts.Length), true);
+        var batch = new StoreBatch { MakesRoom = true, Expected = parts.Length };
         for (var index = 0; index < parts.Length; index++)
         {
             if (parts[index] is { Held: { } held, Next: { } next })
             {
-                changes.Add(ToChange(places[index], held, next, out var makesRoom, out parts[index].Trace));
-                makeRoom &= makesRoom;
+                batch.Add(ToChange(places[index], held, next, out var makesRoom, out parts[index].Trace), makesRoom);
             }
         }
 
-        var batch = new StoreBatch { MakesRoom = makeRoom, Expected = changes.Count };
-        changes.ForEach(change => batch.Add(change));
         return batch;
     }
 

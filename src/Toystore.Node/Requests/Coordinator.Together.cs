@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
@@ -17,16 +18,18 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed partial class Coordinator
 {
+    private static readonly PeerReply StoredHere = new PeerReply.Stored(default(HybridTime));
     private static readonly WriteOptions Merging = new() { OmitsContext = true };
 
     // The condition is never checked: it makes the records go on to another topology only as those of a conditional write do.
     private static readonly WriteOptions Stepping = Merging with { Precondition = new Precondition.Present() };
 
     /// <summary>
-    /// Writes records. Returns the outcome, and the dot of each as far as it is known. No outcome: nothing was stored, since the slot has
-    /// changed, or a record that the writes were made of.
+    /// Writes records. Returns the outcome, and each write as this owner has taken it, if it has. No outcome: nothing was stored, since the
+    /// slot has changed, or a record that the writes were made of.
     /// </summary>
-    public async ValueTask<(WriteOutcome? Outcome, Dot[] Dots)> WriteTogetherAsync(
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(WriteOutcome? Outcome, LocalWrite[] Local)> WriteTogetherAsync(
         ClusterSnapshot cluster,
         RecordBatch batch,
         Deadline deadline
@@ -53,7 +56,7 @@ internal sealed partial class Coordinator
 
         if (cluster.PositionOfSelf(slot) < 0)
         {
-            return (await SpreadEachAsync(request, batch, static _ => null), []);
+            return (await SpreadEachAsync(request, batch, [], []), []);
         }
 
         var local = await WriteHereAsync(request, batch);
@@ -62,45 +65,23 @@ internal sealed partial class Coordinator
             return (local[0].Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? null : Refused(local[0], await local[0].Stored), []);
         }
 
-        var stores = new PeerRequest.Store[local.Length];
-        for (var index = 0; index < stores.Length; index++)
-        {
-            stores[index] = new(
-                batch.Keys[index],
-                local[index].Result,
-                parts.Limits.Durability.ToStore(),
-                TellHigher: false,
-                Completes: false
-            )
-            {
-                Newest = local[index].Newest,
-            };
-        }
-
-        var answers = Send(request, new PeerRequest.StoreTogether(stores), local[0].Stored.AsTask());
-        if (await AreStoredAsync(request, answers))
-        {
-            _ = BringMissedAsync(cluster, slot, stores, answers);
-            return (
-                new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability),
-                Array.ConvertAll(local, static write => write.Newest)
-            );
-        }
-
-        var known = Array.ConvertAll(answers, static answer => answer.IsCompleted ? answer.Result : null);
-        return (
-            await SpreadEachAsync(request, batch, index => new FirstTry(local[index], known)),
-            Array.ConvertAll(local, static write => write.Newest)
-        );
+        // Half of the time is left for the records one by one.
+        var answers = Send(request, batch, local);
+        return await answers.AreEnoughAsync(Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time), parts.Wheel)
+            ? (new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability), local)
+            : (await SpreadEachAsync(request, batch, local, answers.SoFar()), local);
     }
 
     private async ValueTask<LocalWrite[]> WriteHereAsync(CoordinatedWrite request, RecordBatch batch)
     {
         // The last write has the permit, so that it is taken only when nothing can refuse the batch any more.
         var (since, permit) = (request.Cluster.Topology.SinceOf(request.Slot), new WritePermit(parts.Time, batch.ToBegin));
-        var writes = Array.ConvertAll(batch.Writes, write => write with { Since = since });
-        writes[^1] = writes[^1] with { Permit = permit };
-        var writing = parts.Replica.ApplyTogetherAsync(batch.Keys, writes, parts.Limits.Durability.ToStore(), batch.IsKnown);
+        for (var index = 0; index < batch.Writes.Length; index++)
+        {
+            batch.Writes[index] = batch.Writes[index] with { Since = since, Permit = index == batch.Writes.Length - 1 ? permit : null };
+        }
+
+        var writing = parts.Replica.ApplyTogetherAsync(batch.Keys, batch.Writes, parts.Limits.Durability.ToStore(), batch.IsKnown);
         if (writing.IsCompleted)
         {
             return await writing;
@@ -112,74 +93,84 @@ internal sealed partial class Coordinator
             : await task;
     }
 
-    // Returns the answer of each owner, by its position.
-    private Task<PeerReply>[] Send(CoordinatedWrite request, PeerRequest.StoreTogether together, Task<StoreWrite> storing)
+    private OwnerAnswers Send(CoordinatedWrite request, RecordBatch batch, LocalWrite[] local)
     {
-        var (cluster, epoch) = (request.Cluster, request.Cluster.EpochOf(request.Slot, ClusterLevel.OfCollections));
-        return Array.ConvertAll(cluster.Ring.AllOwners(request.Slot).ToArray(), owner => owner == cluster.Self ? OwnAsync()
-            : cluster.IsMember(owner) ? parts.Peers.CallAsync(owner, epoch, together, request.Deadline, CancellationToken.None).AsTask()
-            : Task.FromResult<PeerReply>(new PeerReply.Unreachable("it is no member any more")));
+        var owners = request.Cluster.Ring.AllOwners(request.Slot);
+        var (answers, together) = (new OwnerAnswers(request.Needed, owners.Length), default(PeerRequest.StoreTogether));
+        for (var position = 0; position < owners.Length; position++)
+        {
+            _ =
+                owners[position] == request.Cluster.Self
+                    ? FollowOwnAsync(answers, position, local[0].Stored)
+                    : CallAsync(request, together ??= ToStore(batch, local), answers, position);
+        }
 
-        async Task<PeerReply> OwnAsync() =>
-            await storing is var stored && stored == StoreWrite.Done
-                ? new PeerReply.Stored(default(HybridTime))
-                : new PeerReply.Refused(stored, "");
+        return answers;
     }
 
-    // Waits for half of the time at most: the rest is for the records one by one.
-    private async ValueTask<bool> AreStoredAsync(CoordinatedWrite request, Task<PeerReply>[] answers)
+    private PeerRequest.StoreTogether ToStore(RecordBatch batch, LocalWrite[] local)
     {
-        var half = Deadline.After(request.Deadline.Remaining(parts.Time) / 2, parts.Time);
-        while (true)
+        var (stores, durability) = (new PeerRequest.Store[local.Length], parts.Limits.Durability.ToStore());
+        for (var index = 0; index < stores.Length; index++)
         {
-            var (holders, awaited) = (default(OwnerSet), new List<Task>());
-            for (var owner = 0; owner < answers.Length; owner++)
+            stores[index] = new(batch.Keys[index], local[index].Result, durability, TellHigher: false, Completes: false)
             {
-                if (!answers[owner].IsCompleted)
-                {
-                    awaited.Add(answers[owner]);
-                }
-                else if (await answers[owner] is PeerReply.Stored)
-                {
-                    holders.Add(owner);
-                }
-            }
+                Newest = local[index].Newest,
+            };
+        }
 
-            if (request.Needed.Missing(holders) is var missing && (missing == 0 || missing > awaited.Count))
-            {
-                return missing == 0;
-            }
+        return new PeerRequest.StoreTogether(stores);
+    }
 
-            if (!await Alarm.EndsBeforeAsync(Task.WhenAny(awaited), half, parts.Wheel))
+    private static async Unawaited FollowOwnAsync(OwnerAnswers answers, int position, ValueTask<StoreWrite> storing) =>
+        answers.Add(position, await storing is var stored && stored == StoreWrite.Done ? StoredHere : new PeerReply.Refused(stored, ""));
+
+    // An owner that misses a batch which is done gets its records later. If the batch is not done, each record sees to that itself.
+    private async Unawaited CallAsync(CoordinatedWrite request, PeerRequest.StoreTogether together, OwnerAnswers answers, int position)
+    {
+        var (cluster, owner) = (request.Cluster, request.Cluster.Ring.AllOwners(request.Slot)[position]);
+        var epoch = cluster.EpochOf(request.Slot, ClusterLevel.OfCollections);
+        var reply = cluster.IsMember(owner)
+            ? await parts.Peers.CallAsync(owner, epoch, together, request.Deadline, CancellationToken.None)
+            : new PeerReply.Unreachable("it is no member any more");
+        answers.Add(position, reply);
+        if (reply is not PeerReply.Stored && await answers.AreEnough)
+        {
+            foreach (var store in together.Each)
             {
-                return false;
+                BringMissed(cluster, store, owner);
             }
         }
     }
 
-    private async Unawaited BringMissedAsync(ClusterSnapshot cluster, Slot slot, PeerRequest.Store[] stores, Task<PeerReply>[] answers)
-    {
-        for (var position = 0; position < answers.Length; position++)
-        {
-            if (
-                await answers[position] is not PeerReply.Stored
-                && cluster.Ring.AllOwners(slot)[position] is var owner
-                && owner != cluster.Self
-            )
-            {
-                Array.ForEach(stores, store => BringMissed(cluster, store, owner));
-            }
-        }
-    }
-
-    private async ValueTask<WriteOutcome> SpreadEachAsync(CoordinatedWrite request, RecordBatch batch, Func<int, FirstTry?> before)
+    // `local` and `answers` are those of the try as one batch; empty if there was none.
+    private async ValueTask<WriteOutcome> SpreadEachAsync(
+        CoordinatedWrite request,
+        RecordBatch batch,
+        LocalWrite[] local,
+        PeerReply?[] answers
+    )
     {
         const int AtOnce = 256; // links refuse some thousand calls at a time
         var failures = new List<WriteOutcome?>();
         foreach (var some in Enumerable.Range(0, batch.Keys.Length).Chunk(AtOnce))
         {
             var outcomes = await Task.WhenAll(
-                some.Select(index => SpreadAsync(request with { Key = batch.Keys[index] }, batch.Writes[index], before(index)).AsTask())
+                some.Select(index =>
+                    SpreadAsync(
+                            request with
+                            {
+                                Key = batch.Keys[index],
+                            },
+                            batch.Writes[index] with
+                            {
+                                Since = 0,
+                                Permit = null,
+                            },
+                            local.Length > 0 ? new FirstTry(local[index], answers) : null
+                        )
+                        .AsTask()
+                )
             );
             failures.AddRange(outcomes.Where(static outcome => outcome is not WriteOutcome.Done));
         }
@@ -193,7 +184,7 @@ internal sealed partial class Coordinator
 
 /// <summary>Writes of different records of one slot.</summary>
 /// <param name="Keys">The keys of the records.</param>
-/// <param name="Writes">The write of each.</param>
+/// <param name="Writes">The write of each. The coordinator completes them in place.</param>
 /// <param name="IsStep">True if they depend on what was there, so that only owners count, and a strict quorum of them.</param>
 /// <param name="ToBegin">The deadline after which they do not begin.</param>
 internal sealed record RecordBatch(Key[] Keys, ClientWrite[] Writes, bool IsStep, Deadline ToBegin)

@@ -11,7 +11,7 @@ internal sealed class KeyLocks(TimerWheel wheel)
 {
     // Guards the dictionary and the queues in it. A key in the dictionary is locked.
     private readonly Lock _lock = new();
-    private readonly Dictionary<Key, Queue<Waiter>> _held = [];
+    private readonly Dictionary<Key, Queue<Waiter>?> _held = [];
 
     /// <summary>The number of read-modify-writes that are under way or wait for others.</summary>
     public int Count
@@ -20,7 +20,7 @@ internal sealed class KeyLocks(TimerWheel wheel)
         {
             lock (_lock)
             {
-                return _held.Values.Sum(static waiting => 1 + waiting.Count);
+                return _held.Values.Sum(static waiting => 1 + (waiting?.Count ?? 0));
             }
         }
     }
@@ -31,16 +31,15 @@ internal sealed class KeyLocks(TimerWheel wheel)
     /// </summary>
     public async ValueTask<bool> AcquireAsync(Key key, Deadline deadline)
     {
-        var waiter = new Waiter();
+        Waiter waiter;
         lock (_lock)
         {
-            if (!_held.TryGetValue(key, out var queue))
+            if (_held.TryAdd(key, null))
             {
-                _held.Add(key, new Queue<Waiter>());
                 return true;
             }
 
-            queue.Enqueue(waiter);
+            (_held[key] ??= new Queue<Waiter>()).Enqueue(waiter = new Waiter());
         }
 
         wheel.Schedule(waiter, deadline);
@@ -55,7 +54,7 @@ internal sealed class KeyLocks(TimerWheel wheel)
         lock (_lock)
         {
             var queue = _held[key];
-            while (queue.TryDequeue(out var next))
+            while (queue is not null && queue.TryDequeue(out var next))
             {
                 if (next.Turn.TrySetResult(true))
                 {

@@ -92,27 +92,5 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
 
     /// <summary>Returns the indexes of the keys in a request.</summary>
     public KeyPlaces KeysOf(Words request) =>
-        Store?.FindKeys?.Invoke(request).ToArray() is { } found
-            ? new(0, found.Length - 1, 1, found)
-            : new(
-                KeyFirst,
-                KeyFirst == 0 ? -1 : Math.Min(KeyLast < 0 ? request.Count + KeyLast : KeyLast, request.Count - 1),
-                KeyStep,
-                null
-            );
-
-    /// <summary>The indexes of a request's keys, enumerated without a list unless they depend on its arguments.</summary>
-    internal readonly struct KeyPlaces(int first, int last, int step, int[]? found)
-    {
-        public Enumerator GetEnumerator() => new(first, last, step, found);
-
-        internal struct Enumerator(int first, int last, int step, int[]? found)
-        {
-            private int _at = first - step;
-
-            public readonly int Current => found is null ? _at : found[_at];
-
-            public bool MoveNext() => (_at += step) <= last;
-        }
-    }
+        Store is { FindKeys: not null } ? Store.KeysOf(request) : KeyPlaces.Of(KeyFirst, KeyLast, KeyStep, request.Count);
 }

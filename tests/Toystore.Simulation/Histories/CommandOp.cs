@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Commands;
 
 namespace Toystore.Simulation.Histories;
@@ -75,6 +76,9 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>The world's time after which nothing of it gets a dot any more; set when it ends.</summary>
     public TimeSpan OverAt { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>The highest reading that a dot of it can have, if its outcome is unknown: a slow disk may store that much later.</summary>
+    public UnixTime? DotsUntil { get; set; }
+
     /// <summary>The number of owners and stand-ins that had to store it.</summary>
     public int Needed { get; set; }
 
@@ -93,8 +97,9 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>True if its client does not know, or not yet, what it did.</summary>
     public bool IsOpen => Told is Told.Nothing or Told.Unknown;
 
-    /// <summary>True if a version was first stored while this could write.</summary>
-    public bool MayHaveWritten(StoredVersion version) => MayHaveHappened && Begin < version.Moment && version.At <= OverAt;
+    /// <summary>True if a version was made while this could write.</summary>
+    public bool MayHaveWritten(StoredVersion version) =>
+        MayHaveHappened && Begin < version.Moment && (version.At <= OverAt || version.Dot.Time.Physical <= DotsUntil);
 
     /// <summary>True if it has taken this item from its key, as its reply says.</summary>
     public bool Took(Item item) => kind is CommandKind.Pop or CommandKind.Move && Shown.Exists(shown => shown.Name == item.Name);

@@ -66,8 +66,8 @@ internal static class CollectionMutations
                 "A pop is done on any side of a partition, as an add is.",
                 new Edit(
                     Job,
-                    "static request => CommandOf(request).IsStep(request)",
-                    "static request => CommandOf(request).IsStep(request) && !(IsPlanted && CommandOf(request).Name.EndsWith(\"pop\"))"
+                    "isStep |= command.IsStep(request);",
+                    "isStep |= command.IsStep(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"));"
                 )
             ),
             new(

@@ -149,10 +149,13 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
             _ => 0,
         };
 
-    private IEnumerable<KeyContent> ContentsOf(StoreCommand command, WordList request) =>
-        command
-            .KeysOf(request)
-            .Select(index => request.TryKey(index, out var key) ? keys.Keys.GetValueOrDefault(key)?.Content ?? default : default);
+    private IEnumerable<KeyContent> ContentsOf(StoreCommand command, WordList request)
+    {
+        foreach (var index in command.KeysOf(request))
+        {
+            yield return request.TryKey(index, out var key) ? keys.IfOpen(key)?.Content ?? default : default;
+        }
+    }
 
     private static long CountOf(KeyContent content) => content.Collection?.Count ?? 0;
 
