@@ -47,9 +47,6 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public HybridTime AwaitsUntil { get; set; }
 
-    /// <summary>True for a collection that a command has made, until it is stored and in the cache.</summary>
-    public bool IsNew { get; set; }
-
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 
@@ -75,10 +72,22 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>
     public List<Key> TakeArrivals() => [.. Interlocked.Exchange(ref _arrivals, [])];
 
+    /// <summary>True if the element in memory is the last value of a record, and has as many versions.</summary>
+    public bool Agrees(Key record, Container container)
+    {
+        var (values, last) = (0, default(Dot));
+        foreach (var version in container.Siblings)
+        {
+            (values, last) = version.Kind == ValueKind.Element ? (values + 1, version.Dot) : (values, last);
+        }
+
+        return Find(record) is { } element ? element.Dot == last && values == 1 + (element.EarlierDots?.Length ?? 0) : values == 0;
+    }
+
     /// <summary>Takes in what a record holds.</summary>
     public void Take(Key record, Container container)
     {
-        var before = Records.TryGetName(record, out var name) ? collection.Find(name) : _hashed?.GetValueOrDefault(record);
+        var before = Find(record);
         var after = Records.Read(record, container, generations);
         collection.Replace(before, after);
         NoteStored(record, before, after);
@@ -97,4 +106,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
             (_hashed ??= [])[record] = after;
         }
     }
+
+    private Element? Find(Key record) =>
+        Records.TryGetName(record, out var name) ? collection.Find(name) : _hashed?.GetValueOrDefault(record);
 }

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Collections;
@@ -14,6 +15,7 @@ namespace Toystore.Node.Collections;
 internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local)
 {
     private const int ReadsAtOnce = 128;
+    private const int TimeoutsForPage = 10;
 
     private Deadline Soon => Deadline.After(parts.Limits.Timeout, parts.Time);
 
@@ -110,33 +112,14 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         for (byte[]? from = []; from is not null; )
         {
             var request = new PeerRequest.ScanElements(cached.Key, from);
-            var asked = others.ConvertAll(owner =>
-                (
-                    owner,
-                    parts
-                        .Peers.CallAsync(owner, cluster.EpochOf(slot, ClusterLevel.OfCollections), request, Soon, CancellationToken.None)
-                        .AsTask()
-                )
-            );
+            var asking = AskAsync(cluster, request, others, needed - knowing);
             var own = await local.PageAsync(request);
-            List<PeerReply.Keys> pages = [];
-            foreach (var (owner, reply) in asked)
-            {
-                if (await reply is PeerReply.Keys page)
-                {
-                    pages.Add(page);
-                }
-                else
-                {
-                    others.Remove(owner);
-                }
-            }
-
+            var pages = await asking;
             var answers = pages.Count + knowing;
             pages.Add(own);
             listed.UnionWith(pages.SelectMany(static page => page.Page).Select(static held => held.Key));
             var end = pages.Min(static page => page.Covered?.Key);
-            if (answers < needed || !await MergeAsync(cluster, cached, Differing(pages, end), answers, needed))
+            if (answers < needed || !await MergeAsync(cluster, cached, Differing(cached, pages, end), answers, needed))
             {
                 return false;
             }
@@ -156,12 +139,49 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         return true;
     }
 
+    // Returns the pages of other owners, and removes those from the list that give none. A page may take a cold disk longer than a request
+    // has, so the owners get more time unless enough have answered.
+    private async Task<List<PeerReply.Keys>> AskAsync(
+        ClusterSnapshot cluster,
+        PeerRequest.ScanElements request,
+        List<NodeId> owners,
+        int needed
+    )
+    {
+        var epoch = cluster.EpochOf(Slot.Of(request.Key), ClusterLevel.OfCollections);
+        var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
+        var calls = owners.ConvertAll(owner => parts.Peers.CallAsync(owner, epoch, request, late, CancellationToken.None).AsTask());
+        var all = Task.WhenAll(calls);
+        if (!await Alarm.EndsBeforeAsync(all, Soon, parts.Wheel) && calls.Count(HasPage) < needed)
+        {
+            await all;
+        }
+
+        var pages = new List<PeerReply.Keys>();
+        foreach (var (owner, call) in owners.Zip(calls).ToList())
+        {
+            if (HasPage(call))
+            {
+                pages.Add((PeerReply.Keys)await call);
+            }
+            else
+            {
+                owners.Remove(owner);
+            }
+        }
+
+        return pages;
+
+        static bool HasPage(Task<PeerReply> call) => call is { IsCompletedSuccessfully: true, Result: PeerReply.Keys };
+    }
+
     // An owner whose record is damaged has listed it, but gives no answer about it.
     private async Task<bool> MergeAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int answers, int needed) =>
         await ReadAsync(cluster, cached, records, answers)
         || (answers > needed && await ReadAsync(cluster, cached, cached.TakeArrivals(), needed));
 
-    private static List<Key> Differing(List<PeerReply.Keys> pages, Key? end) =>
+    // Memory is compared too: this node's disk may have got a record since the arrivals were read.
+    private static List<Key> Differing(CachedCollection cached, List<PeerReply.Keys> pages, Key? end) =>
         [
             .. pages
                 .SelectMany(static page => page.Page)
@@ -169,6 +189,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 .GroupBy(static held => held.Key)
                 .Where(copies =>
                     copies.Count() < pages.Count
+                    || !cached.Agrees(copies.Key, copies.First().Container)
                     || copies.Any(held => held.Unknowing || held.Container.Digest != copies.First().Container.Digest)
                 )
                 .Select(static copies => copies.Key),

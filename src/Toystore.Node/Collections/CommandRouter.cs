@@ -135,7 +135,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
         for (var tries = 0; tries < TriesMax; tries++)
         {
-            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign)] };
+            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job.IsStrict)] };
             var reply = await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
@@ -159,13 +159,15 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         return new Reply.Error("TRYAGAIN The keys that the command reads have changed again and again; nothing was done.");
     }
 
-    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys)
+    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, bool isStrict)
     {
         var dumps = new List<(Key, Reply)>();
         foreach (var some in keys.Distinct().Chunk(FetchesAtOnce))
         {
             var replies = await Task.WhenAll(
-                some.Select(key => jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()])).AsTask())
+                some.Select(key =>
+                    jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()]) { IsStrict = isStrict }).AsTask()
+                )
             );
             dumps.AddRange(
                 replies.FirstOrDefault(static reply => reply is Reply.Error) is { } problem

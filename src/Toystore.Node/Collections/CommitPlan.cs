@@ -10,11 +10,12 @@ namespace Toystore.Node.Collections;
 /// The records to write for what commands have changed. What is added comes before what is deleted, so that a write which is too large
 /// for one batch and breaks off loses nothing, and every element has its head before it.
 /// </summary>
+/// <param name="cache">The collections in memory.</param>
 /// <param name="random">The source of generations and stamps.</param>
 /// <param name="now">The time of the commands.</param>
 /// <param name="floor">The floor of the slot.</param>
 /// <param name="since">The number of the topology in which the slot last changed.</param>
-internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime floor, ulong since)
+internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixTime now, HybridTime floor, ulong since)
 {
     private readonly List<PlannedWrite> _heads = new(1);
     private readonly List<PlannedWrite> _elements = [];
@@ -97,12 +98,9 @@ internal sealed class CommitPlan(NodeRandom random, UnixTime now, HybridTime flo
 
         if (collection is { Count: > 0 })
         {
-            var created = new CachedCollection(key.Key, [random.Next()], collection, since)
-            {
-                IsNew = true,
-                IsLoaded = true,
-                WholeUnder = 0,
-            };
+            // It is in the cache before it is stored, so that it hears of an element that has to get another dot.
+            var created = new CachedCollection(key.Key, [random.Next()], collection, since) { IsLoaded = true, WholeUnder = 0 };
+            cache.Add(created);
             foreach (var element in collection.All)
             {
                 AddElement(created, old?.Collection.Find(element.Name.Span), element, isOfOther: true);

@@ -14,6 +14,12 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True for a transaction. Its reply is an array, or a null if a watched key has changed.</summary>
     public bool IsTransaction { get; init; }
 
+    /// <summary>
+    /// True for a read that has to know all that <c>WATCH</c> has seen, and so is a step. After a stale reply <c>EXEC</c> would find the
+    /// watched version, and store what the client has made of an older one.
+    /// </summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>The keys that must still have these versions (<see cref="OpenKey.Version"/>).</summary>
     public IReadOnlyList<(Key Key, long Version)> Watched { get; init; } = [];
 
@@ -57,7 +63,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     private Summary Sum()
     {
-        var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, Watched.Count > 0, 0L);
+        var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, IsStrict || Watched.Count > 0, 0L);
         for (var index = 0; index < Watched.Count; index++)
         {
             keys.Add(Watched[index].Key);

@@ -104,6 +104,7 @@ internal static class JobCodec
     private static void Write(ByteWriter to, Job job)
     {
         to.Bool(job.IsTransaction);
+        to.Bool(job.IsStrict);
         to.Count(job.Commands.Count);
         foreach (var request in job.Commands)
         {
@@ -131,7 +132,7 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from)
     {
-        var (isTransaction, commands) = (from.Bool(), new WordList[from.Count(bytesEach: 2)]);
+        var (isTransaction, isStrict, commands) = (from.Bool(), from.Bool(), new WordList[from.Count(bytesEach: 2)]);
         from.Require(isTransaction || commands.Length == 1);
         for (var index = 0; index < commands.Length && !from.HasFailed; index++)
         {
@@ -160,6 +161,7 @@ internal static class JobCodec
         return new Job(commands)
         {
             IsTransaction = isTransaction,
+            IsStrict = isStrict,
             Watched = watched,
             Foreign = foreign,
         };

@@ -114,7 +114,15 @@ internal sealed class JobRunner
     {
         foreach (var (key, cached) in plan.Changed)
         {
-            Keep(key, cached);
+            if (cached is null)
+            {
+                _parts.Cache.Remove(key);
+            }
+            else
+            {
+                _parts.Cache.NoteUse(cached);
+            }
+
             _waiters.Wake(key);
             if (cached is { Collection.Count: 0 })
             {
@@ -123,23 +131,6 @@ internal sealed class JobRunner
         }
 
         plan.Messages?.ForEach(_publish);
-    }
-
-    private void Keep(Key key, CachedCollection? cached)
-    {
-        if (cached is null)
-        {
-            _parts.Cache.Remove(key);
-        }
-        else if (cached.IsNew)
-        {
-            cached.IsNew = false;
-            _parts.Cache.Add(cached);
-        }
-        else
-        {
-            _parts.Cache.NoteUse(cached);
-        }
     }
 
     // Since: the number of the topology in which the slot last changed, by which the sender has chosen this node.

@@ -243,7 +243,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> CommitAsync()
     {
-        var plan = new CommitPlan(parts.Random, UnixTime.From(_keys.Now), parts.Floors[slot], cluster.Topology.SinceOf(slot));
+        var plan = new CommitPlan(parts.Cache, parts.Random, UnixTime.From(_keys.Now), parts.Floors[slot], cluster.Topology.SinceOf(slot));
         plan.Add(_keys);
         var outcome = await parts.Committer.CommitAsync(cluster, plan, _hasStep, deadline);
         if (outcome is WriteOutcome.Done)

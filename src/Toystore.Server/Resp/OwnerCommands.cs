@@ -24,7 +24,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     /// <param name="translate">See <see cref="Command.Translate"/>.</param>
     public Command Of(StoreCommand store, string? name = null, Func<Words, Words>? translate = null)
     {
-        var queued = new Command(name ?? store.Name, store.Arity, (_, request) => RunAsync(request, translate))
+        var queued = new Command(name ?? store.Name, store.Arity, (session, request) => RunAsync(session, store, request, translate))
         {
             Store = store,
             Translate = translate,
@@ -48,11 +48,12 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     /// <summary>Runs a job.</summary>
     public ValueTask<Reply> RunAsync(Job job) => Find(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
 
-    private ValueTask<Reply> RunAsync(Words request, Func<Words, Words>? translate)
+    private ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, Words request, Func<Words, Words>? translate)
     {
         try
         {
-            return RunAsync(translate?.Invoke(request) ?? request);
+            var words = (translate?.Invoke(request) ?? request).Kept();
+            return RunAsync(new Job([words]) { IsStrict = session.ReadsWatched(store, words) });
         }
         catch (CommandException problem)
         {

@@ -245,7 +245,7 @@ internal sealed partial class RespConnection(
     {
         if (
             batches is null
-            || session is not { IsAdmitted: true, Transaction: null, Silence: Silence.None, R: null, W: null }
+            || session is not { IsAdmitted: true, Transaction: null, IsWatching: false, Silence: Silence.None, R: null, W: null }
             || _isCut
             || session.IsListening
             || _plain.CommandOf(request) is not { } command
@@ -340,6 +340,7 @@ internal sealed partial class RespConnection(
         return (
             command is null ? null
             : Waits(command, request) ? command.Waiting
+            : command.Queued is { } queued && session.ReadsWatched(command.Store!, request) ? queued
             : _claims.FormOf(command, request),
             problem
         );

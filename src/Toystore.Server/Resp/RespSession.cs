@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
@@ -6,6 +7,8 @@ namespace Toystore.Server.Resp;
 /// <summary>The state of a connection: what the client has said of itself, and how it wants to be served.</summary>
 internal sealed class RespSession(long id)
 {
+    private Dictionary<Key, long?>? _watched;
+
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
     public long Id => id;
 
@@ -58,7 +61,10 @@ internal sealed class RespSession(long id)
     public Transaction? Transaction { get; set; }
 
     /// <summary>The keys that the client watches, each with its version then; null if that could not be read.</summary>
-    public Dictionary<Key, long?> Watched => field ??= [];
+    public Dictionary<Key, long?> Watched => _watched ??= [];
+
+    /// <summary>True if the client watches any key.</summary>
+    public bool IsWatching => _watched is { Count: > 0 };
 
     /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
     public IKeys Keys { get; set; } = null!;
@@ -98,6 +104,23 @@ internal sealed class RespSession(long id)
 
     /// <summary>True if the connection is to be closed after its last reply.</summary>
     public bool IsEnding { get; set; }
+
+    /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Job.IsStrict"/>).</summary>
+    public bool ReadsWatched(StoreCommand command, Words request)
+    {
+        if (IsWatching && !command.IsWrite)
+        {
+            foreach (var index in command.KeysOf(request))
+            {
+                if (request.TryKey(index, out var key) && Watched.ContainsKey(key))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>Resets the session to the state in which it began.</summary>
     public void Reset()

@@ -74,7 +74,7 @@ internal static class FoundLate
         ["unknowing-answers"] = 9_000_029,
         ["unknowing-counts"] = 590,
         ["unknowing-lost"] = 9_000_042,
-        ["unknown-raise-not-settled"] = 5_000_243,
+        ["unknown-raise-not-settled"] = 5_000_367,
         ["unreadable-written-over"] = 418,
         ["zone-moves-nothing"] = 3_000_096,
     };

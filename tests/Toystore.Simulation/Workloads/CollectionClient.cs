@@ -122,7 +122,7 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     {
         if (
             await AskAsync(new Job([Words.Of(NodeCommands.Version, key).Kept()])) is not Reply.Integer(var version)
-            || await AskAsync(new Job([Words.Of("hget", key, CommandHistory.CounterField).Kept()])) is not { } found
+            || await AskAsync(new Job([Words.Of("hget", key, CommandHistory.CounterField).Kept()]) { IsStrict = true }) is not { } found
             || found is Reply.Error
             || !cluster.IsUp(_node)
         )

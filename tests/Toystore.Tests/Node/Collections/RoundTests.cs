@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
@@ -11,6 +12,8 @@ namespace Toystore.Tests.Node.Collections;
 public sealed class RoundTests
 {
     private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+
+    private static readonly StoreKey Added = StoreKey.Data(new ElementRecords("{t}").KeyOf(new Element("b"u8, default)));
 
     private static string Members(int count) => string.Join(' ', Enumerable.Range(0, count));
 
@@ -81,6 +84,45 @@ public sealed class RoundTests
                 Assert.Equal(["a", "3"], [await cluster.AskAsync(owners[1], "lpop {t}"), await cluster.AskAsync(owners[2], "rpush {t} d")]);
                 cluster.Heal();
                 Assert.Equal("[b c d]", await cluster.AskAsync(owners[0], "lpop {t} 5"));
+            }
+        );
+
+    [Fact]
+    public void An_element_that_all_disks_list_is_shown_before_its_arrival_is_noted() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await MissAsync(cluster, owners);
+                var batch = new StoreBatch().Put(Added, await RecordAsync(cluster, owners[1]));
+                await cluster.Nodes[owners[0]].Store.Kept.WriteAsync(batch, Durability.Fsync, CancellationToken.None);
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void Owners_whose_disks_list_more_slowly_than_a_request_may_take_are_waited_for() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await MissAsync(cluster, owners);
+                cluster.Nodes[owners[1]].Store.Naming = cluster.Nodes[owners[2]].Store.Naming = () => cluster.PassAsync(3000);
+                Assert.Equal("2", await cluster.AskAsync(owners[0], "scard {t}"));
+            }
+        );
+
+    [Fact]
+    public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
+                await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
+                await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
+                Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
+                Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+                Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
+                Assert.False(removed.Has(ValueKind.Element));
             }
         );
 
@@ -184,6 +226,19 @@ public sealed class RoundTests
             Assert.Contains("toystore cluster upgrade --finish", refused.Text, StringComparison.Ordinal);
             Assert.Equal(0, await cluster.RecordsAsync(0));
         });
+
+    // The first owner has the set in memory, and misses its second member.
+    private static async Task MissAsync(TestCluster cluster, int[] owners)
+    {
+        await cluster.AskAsync(0, "sadd {t} a");
+        await cluster.PassAsync(10);
+        cluster.Part(owners[0]);
+        Assert.Equal("1", await cluster.AskAsync(owners[1], "sadd {t} b"));
+        cluster.Heal();
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> RecordAsync(TestCluster cluster, int node) =>
+        (await cluster.Nodes[node].Store.Kept.GetAsync(Added, CancellationToken.None)).Bytes;
 
     private static void Run(Func<TestCluster, int[], Task> scenario) =>
         TestCluster.Run(Three, cluster => scenario(cluster, cluster.OwnersOf("{t}")));

@@ -79,6 +79,9 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>How long it takes to read a page; no time by default.</summary>
     public Func<Task>? Paging { get; set; }
 
+    /// <summary>How long it takes to read names in order; no time by default.</summary>
+    public Func<Task>? Naming { get; set; }
+
     /// <summary>Whether it has its keys in order.</summary>
     public bool IsInOrder { get; set; } = true;
 
@@ -212,12 +215,16 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
             : page;
     }
 
-    public ValueTask<IReadOnlyList<Key>?> NamesAsync(
+    public async ValueTask<IReadOnlyList<Key>?> NamesAsync(
         ReadOnlyMemory<byte> prefix,
         ReadOnlyMemory<byte> from,
         int max,
         CancellationToken cancellationToken
-    ) => IsInOrder ? kept.NamesAsync(prefix, from, max, cancellationToken) : new((IReadOnlyList<Key>?)null);
+    )
+    {
+        await (Naming?.Invoke() ?? Task.CompletedTask);
+        return IsInOrder ? await kept.NamesAsync(prefix, from, max, cancellationToken) : null;
+    }
 
     public ValueTask<IStoreSnapshot> VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken) =>
         kept.VisitAsync(slots, visit, cancellationToken);

@@ -45,6 +45,15 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal("[:1 +PONG]; 1", await AskAsync(client, "EXEC; GET n"));
     }
 
+    [Fact]
+    public async Task A_watched_key_is_read_where_its_version_was()
+    {
+        var stale = new InMemoryToystore();
+        await using var client = new RespServer(store: stale, node: _node, time: TimeProvider.System).Connect();
+        Assert.Equal(":0; +OK; :0", await AskAsync(client, "STRLEN n; WATCH other; STRLEN n"));
+        Assert.Equal("+OK; :1; [0 $-1]; +OK; :0", await AskAsync(client, "WATCH n; STRLEN n; MGET n none; UNWATCH; STRLEN n"));
+    }
+
     [Theory]
     [InlineData("NOSUCH", "-EXECABORT")]
     [InlineData("GET", "-EXECABORT")]
