@@ -37,6 +37,7 @@ internal static class RedisCollections
                 output,
                 (cluster, rounds, pipeline),
                 new("SET", 10_000, $"SET key:{Any} {Value}"),
+                new("SET of a new key", int.MaxValue, $"SET fresh:{Any} {Value}"),
                 new("SADD among 1,000", 1000, $"SADD small {Any}"),
                 new("SADD among 1,000,000", 1_000_000, $"SADD large {Any}"),
                 new("HSET of 3 fields to a new key", int.MaxValue, $"HSET new:{Any} absexp -1 sldexp -1 data {Value}")

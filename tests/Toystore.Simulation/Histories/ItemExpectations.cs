@@ -161,17 +161,11 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
 
     private bool HasRemoved(CommandOp command, Item item, CommandOp read)
     {
-        // An add that gets a new dot after it was removed under the first one is there again.
-        var isOnce =
-            !MayBeTwice(item)
-            && item.Versions.TrueForAll(version => version == item.Versions[0] || version.Moment < command.Begin)
-            && (item.Versions.Count < 2 || item.Adder?.End < command.Begin);
-        var isOnly = item.Field == item.Name && !commands.ItemsOf(item.Key).Any(other => other.Field == item.Field && other != item);
         return command.Kind switch
         {
-            CommandKind.Pop or CommandKind.Move => isOnce && command.Took(item),
+            CommandKind.Pop or CommandKind.Move => command.Took(item) && IsOnce(),
             CommandKind.Remove when command.Field != item.Field => false,
-            CommandKind.Remove when command.Number > 0 && isOnce && isOnly => true,
+            CommandKind.Remove when command.Number > 0 && IsOnce() && IsOnly() => true,
             CommandKind.Remove or CommandKind.Delete => IsCovered() || (command.WasUndisturbed && WasThere()),
 
             // These write the head alone. A write that has not seen them brings all elements back.
@@ -179,6 +173,14 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             CommandKind.Expire => read.Client == Operation.LastReader && command.Number > 0 && IsAlone() && WasThere(),
             _ => false,
         };
+
+        // An add that gets a new dot after it was removed under the first one is there again.
+        bool IsOnce() =>
+            !MayBeTwice(item)
+            && item.Versions.TrueForAll(version => version == item.Versions[0] || version.Moment < command.Begin)
+            && (item.Versions.Count < 2 || item.Adder?.End < command.Begin);
+
+        bool IsOnly() => item.Field == item.Name && !commands.ItemsOf(item.Key).Any(other => other.Field == item.Field && other != item);
 
         bool WasThere() => item.Source is null && MustKnow(item, command);
 
