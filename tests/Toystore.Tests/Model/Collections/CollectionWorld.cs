@@ -1,337 +1,231 @@
+using System.Globalization;
+using Toystore.Core;
 using Toystore.Core.Versions;
 
 namespace Toystore.Tests.Model.Collections;
 
 /// <summary>
-/// One collection at three owners, under partitions, restarts, lost disks, clocks that are wrong, late and repeated messages, exchanges
-/// that break off, floors and sweeps. Clients add and remove elements, and delete the whole.
+/// One key at three owners (0 to 2) and two stand-ins (3 and 4), with R = W = 2 and the product's containers. A schedule is a list of
+/// steps, each a millisecond long: <c>0 add x1, part 23, 2 del</c> has owner 0 set the field x to 1, cuts off 2 and 3, and has 2 delete the
+/// key. The record of the key is called k. There are no lost disks, slots that move, or writes of more than one batch.
 /// </summary>
-internal sealed class CollectionWorld
+internal sealed partial class CollectionWorld(BrokenCollection broken)
 {
-    private const int WritesNeeded = 2;
-    private static readonly string[] Elements = ["x", "y", "z"];
+    private const string Key = "k";
+    private const int SkewMax = 8;
+    private static readonly string[] Names = ["x", "y", "z"];
 
-    private readonly BrokenCollection _broken;
-    private readonly List<ElementOwner> _owners = [];
-    private readonly List<(int To, int From, (string Name, Container Container)[] Records)> _late = [];
-    private readonly List<Operation> _done = [];
-    private Chance _chance;
-    private int[]? _sides; // of a partition; null if there is none
-    private int _partitions;
-    private long _time;
+    private readonly Member[] _members = [new(0), new(1), new(2), new(3), new(4)];
+    private readonly SortedDictionary<(int Holder, int Owner, string Name), Container> _hints = [];
+    private string _cutOff = "";
+    private long _time = 100;
+    private HybridTime _ticket;
+    private HybridTime _floor;
 
-    private CollectionWorld(ulong seed, BrokenCollection broken)
+    private Member[] Owners => _members[..3];
+
+    /// <summary>Plays a schedule and lets all come to rest. Returns what shows then, or after a "!" the promise that is broken.</summary>
+    public static string Play(string steps, BrokenCollection broken = BrokenCollection.Nothing)
     {
-        (_chance, _broken) = (new Chance(seed), broken);
-        var cleared = new Dictionary<Dot, VersionVector>();
-        for (var number = 0; number < 3; number++)
+        var world = new CollectionWorld(broken);
+        world.Take(steps);
+        var shown = world.ComeToRest();
+        return world._violation ?? shown;
+    }
+
+    private void Take(string steps)
+    {
+        foreach (var step in steps.Split(", "))
         {
-            _owners.Add(new ElementOwner(number, cleared, broken) { Skew = ((long[])[0, 0, -3, 4, 30])[_chance.Below(5)] });
+            _time++;
+            Step(step.Split(' '));
         }
     }
 
-    private enum Kind
+    private void Step(string[] step)
     {
-        Add,
-        Remove,
-        Delete,
-    }
-
-    /// <summary>Plays a run. Returns what went wrong; null if nothing did.</summary>
-    public static string? Run(ulong seed, BrokenCollection broken)
-    {
-        var world = new CollectionWorld(seed, broken);
-        for (var steps = 10 + world._chance.Below(51); steps > 0; steps--)
+        switch (step)
         {
-            world._time++;
-            world.Step();
-            if (world._sides is null && world.StrictReadShowsWhatIsGone())
-            {
-                return "a strict read shows what was removed before it";
-            }
-        }
-
-        return world.End();
-    }
-
-    private void Step()
-    {
-        switch (_chance.Below(100))
-        {
-            case < 6:
-                _sides = _sides is null ? [_chance.Below(2), _chance.Below(2), _chance.Below(2)] : null;
-                _partitions++;
+            case ["part", var members]:
+                _cutOff = members;
                 break;
-            case < 9:
-                Any().Restart();
+            case ["heal"]:
+                _cutOff = "";
                 break;
-            case < 11 when _sides is null && _late.Count == 0:
-                Refill(Any());
+            case ["wait"]:
+                _time += 3 * SkewMax;
                 break;
-            case < 20 when _late.Count > 0:
-                DeliverLate();
+            case ["drain"]: // a ticket for a floor needs all members, and no hints
+                _cutOff = "";
+                _hints.Keys.ToList().ForEach(Deliver);
+                _ticket = HybridTime.At(new UnixTime(_time - SkewMax - 1));
                 break;
-            case < 32:
-                Exchange(Any(), Any());
+            case ["floor"] when Reached(_members[0]).Count(static member => member.IsOwner) == 2:
+                Array.ForEach([Key, .. Names], name => Read(name, Owners));
+                Array.ForEach(_members, static member => member.Opened = null); // no round takes that long
+                _floor = _ticket;
                 break;
-            case < 41 when _sides is null:
-                RaiseFloor();
-                break;
-            case < 47:
-                Any().Clear();
-                break;
-            case < 57:
-                Any().Sweep(ref _chance);
-                break;
-            default:
-                Operate();
+            case [var number, var verb, .. var rest]:
+                Step(_members[number[0] - '0'], verb, rest is [var word, ..] ? word : "", rest);
                 break;
         }
     }
 
-    private ElementOwner Any() => _owners[_chance.Below(_owners.Count)];
-
-    private bool CanReach(int one, int other) => _sides is null || _sides[one] == _sides[other];
-
-    // Adds five times as often as it deletes everything.
-    private void Operate()
+    private void Step(Member member, string verb, string word, string[] words)
     {
-        var owner = Any();
-        var others = _owners.Where(other => other != owner && CanReach(owner.Number, other.Number)).ToList();
-        ElementOwner[] quorum = others.Count == 0 ? [owner] : [owner, others[_chance.Below(others.Count)]];
-        var (choice, element) = (_chance.Below(8), Elements[_chance.Below(Elements.Length)]);
-        string[] written;
-        if (choice < 5)
+        switch (verb)
         {
-            var head = owner.Held(ElementOwner.Head);
-            if (head.IsEmpty || head.IsTombstone)
-            {
-                owner.Write(ElementOwner.Head, head, ValueKind.Bytes, _time, owner.StillToRepeat(head));
-            }
-
-            owner.Write(element, owner.Answer(element), ValueKind.Bytes, _time);
-            written = [ElementOwner.Head, element];
-        }
-        else if (choice < 7)
-        {
-            var asked = _broken == BrokenCollection.RemovesItsOwnView ? [owner] : quorum;
-            owner.Write(element, asked.Select(each => each.Answer(element)).Aggregate(Merge), ValueKind.Tombstone, _time);
-            written = [element];
-        }
-        else
-        {
-            Delete(owner, _broken == BrokenCollection.ClearsItsOwnView ? [owner] : quorum);
-            written = [ElementOwner.Head];
-        }
-
-        var kind =
-            choice < 5 ? Kind.Add
-            : choice < 7 ? Kind.Remove
-            : Kind.Delete;
-        _done.Add(new Operation(kind, element, _time, owner.Number, Spread(owner, written), quorum.Length, _partitions, _sides));
-    }
-
-    private void Delete(ElementOwner owner, ElementOwner[] asked)
-    {
-        var head = asked.Select(static each => each.Held(ElementOwner.Head)).Aggregate(Merge);
-        var clears = owner.StillToRepeat(head);
-        foreach (var answer in asked.SelectMany(each => Elements.Select(each.Answer)))
-        {
-            var live = answer.Siblings.ToArray().Where(static sibling => sibling.Kind != ValueKind.Tombstone).ToList();
-            foreach (var sibling in _broken == BrokenCollection.ClearsWhatShows ? live.TakeLast(1) : live)
-            {
-                clears = clears.Join(VersionVector.Of(sibling.Dot));
-            }
-        }
-
-        owner.Write(ElementOwner.Head, head, ValueKind.Tombstone, _time, clears);
-    }
-
-    // Returns the number of owners that hold it. The others get it late.
-    private int Spread(ElementOwner from, string[] names)
-    {
-        var records = names.Select(name => (name, from.Held(name))).ToArray();
-        var holders = 1;
-        foreach (var other in _owners.Where(other => other != from))
-        {
-            var arrives = CanReach(from.Number, other.Number) && _chance.In(80);
-            if (arrives)
-            {
-                Take(other, records);
-                holders++;
-            }
-
-            if (!arrives || _chance.In(10))
-            {
-                _late.Add((other.Number, from.Number, records));
-            }
-        }
-
-        return holders;
-    }
-
-    private static void Take(ElementOwner owner, (string Name, Container Container)[] records)
-    {
-        foreach (var (name, container) in records)
-        {
-            owner.Merge(name, container);
+            case "skew":
+                member.Skew = int.Parse(word, CultureInfo.InvariantCulture);
+                break;
+            case "restart":
+                (member.Memory, member.Opened) = (null, null);
+                member.Actor++;
+                break;
+            case "hint":
+                _hints
+                    .Keys.Where(hint => (hint.Owner, hint.Name) == (member.Number, word) && Reaches(member, _members[hint.Holder]))
+                    .Take(1)
+                    .ToList()
+                    .ForEach(Deliver);
+                break;
+            case "repair" when _members[words[1][0] - '0'] is var from && Reaches(member, from):
+                Merge(member, word, Held(from, word));
+                break;
+            case "repair":
+                break;
+            case "sweep":
+                Sweep(member);
+                break;
+            case "tidy":
+                Tidy(member);
+                break;
+            default: // a stand-in runs commands only if it reaches no owner
+                Run(member.IsOwner ? member : Reached(member).Find(static other => other.IsOwner) ?? member, verb, word);
+                break;
         }
     }
 
-    private void DeliverLate()
+    private bool Reaches(Member one, Member other) => _cutOff.Contains(one.Digit) == _cutOff.Contains(other.Digit);
+
+    private List<Member> Reached(Member from) => [.. _members.Where(other => other != from && Reaches(from, other))];
+
+    private long Now(Member member) => _time + member.Skew;
+
+    private HybridTime Clock(Member member) => new(Math.Max(member.Last.Value, HybridTime.At(new UnixTime(Now(member))).Value));
+
+    private Container Held(Member member, string name) =>
+        member.IsOwner
+            ? member.Records.GetValueOrDefault(name, Container.Empty).Under(member.Floor)
+            : Owners.Aggregate(Container.Empty, (all, owner) =>
+                all.Merge(_hints.GetValueOrDefault((member.Number, owner.Number, name), all))
+            );
+
+    // Merges what some members hold, and repairs the owners among them.
+    private Container Read(string name, Member[] asked)
     {
-        var index = _chance.Below(_late.Count);
-        var (to, from, records) = _late[index];
-        if (CanReach(to, from))
+        var merged = asked.Aggregate(Container.Empty, (all, member) => all.Merge(Held(member, name)));
+        Array.ForEach(asked, member => Merge(member, name, merged));
+        return merged;
+    }
+
+    private void Merge(Member member, string name, Container container)
+    {
+        if (member.IsOwner && Held(member, name) is var held && held.Merge(container) is var merged && merged != held)
         {
-            Take(_owners[to], records);
-            if (!_chance.In(10))
+            member.Records[name] = merged;
+            if (name != Key && broken != BrokenCollection.Rule4ArrivalsAreNotRead)
             {
-                _late.RemoveAt(index);
+                member.Memory?.Arrivals.Add(name);
             }
         }
     }
 
-    // Two owners compare some of their records, or one.
-    private void Exchange(ElementOwner one, ElementOwner other)
+    // Returns how many owners hold a batch, and how many members. An owner that is away gets it later, record by record.
+    private (int Owners, int Members) Spread(Member from, Dictionary<string, Container> batch)
     {
-        var names = one.Names.Union(other.Names).OrderBy(_ => _chance.Next()).Take(((int[])[1, 1, 2, 9])[_chance.Below(4)]).ToList();
-        foreach (var name in one != other && CanReach(one.Number, other.Number) ? names : [])
+        var reached = Reached(from);
+        var standIns = new Queue<Member>(reached.Prepend(from).Where(static member => !member.IsOwner));
+        var holders = new HashSet<Member> { from };
+        foreach (var owner in Owners)
         {
-            Equalize(name, [one, other]);
-        }
-    }
-
-    private static void Equalize(string name, IReadOnlyList<ElementOwner> owners)
-    {
-        var merged = owners.Select(owner => owner.Answer(name)).Aggregate(Merge);
-        foreach (var owner in owners)
-        {
-            owner.Merge(name, merged);
-        }
-    }
-
-    // All owners have compared everything, so the floor may rise to what none of them lacks.
-    private void RaiseFloor()
-    {
-        foreach (var name in _owners.SelectMany(static owner => owner.Names).Distinct().Order(StringComparer.Ordinal).ToList())
-        {
-            if (_owners.Select(owner => owner.Held(name).Digest).Distinct().Count() > 1) // equal trees exchange nothing
+            var holder =
+                Reaches(from, owner) ? owner
+                : standIns.TryDequeue(out var standIn) ? standIn
+                : from;
+            holders.Add(holder);
+            foreach (var (name, container) in batch)
             {
-                Equalize(name, _owners);
+                if (holder != owner)
+                {
+                    var hint = (holder.Number, owner.Number, name);
+                    _hints[hint] = _hints.GetValueOrDefault(hint, container).Merge(container);
+                }
+                else if (owner == from)
+                {
+                    from.Records[name] = container;
+                }
+                else
+                {
+                    Merge(owner, name, container);
+                }
             }
         }
 
-        var missing = _late
-            .SelectMany(late => late.Records.SelectMany(record => Lacking(_owners[late.To], record.Name, record.Container)))
-            .Select(static dot => dot.Time.Value - 1);
-        var floor = new HybridTime(_owners.Select(static owner => owner.Last.Value).Concat(missing).Min());
-        _owners.ForEach(owner => owner.Raise(floor));
+        return (holders.Count(static holder => holder.IsOwner), holders.Count);
     }
 
-    private static IEnumerable<Dot> Lacking(ElementOwner owner, string name, Container container) =>
-        container.Siblings.ToArray().Select(static sibling => sibling.Dot).Where(dot => !owner.Answer(name).Context.Covers(dot));
-
-    // The floor comes last: before it, the owner would take what it lacks for purged.
-    private void Refill(ElementOwner owner)
+    private void Deliver((int Holder, int Owner, string Name) hint)
     {
-        owner.LoseDisk();
-        var others = _owners.Where(other => other != owner).ToList();
-        foreach (var name in others.SelectMany(static other => other.Names).Distinct().OrderBy(_ => _chance.Next()).ToList())
-        {
-            others.ForEach(other => owner.Merge(name, other.Answer(name)));
-        }
-
-        owner.Raise(others.Max(static other => other.Floor));
+        Merge(_members[hint.Owner], hint.Name, _hints[hint]);
+        _hints.Remove(hint);
+        _members[hint.Holder].Actor += _members[hint.Holder].IsOwner ? 0UL : 1; // rule 18 of floors
     }
 
-    private bool StrictReadShowsWhatIsGone()
+    private void Sweep(Member owner)
     {
-        var first = _chance.Below(3);
-        var (one, other) = (_owners[first], _owners[(first + 1) % 3]);
-        return Elements.Any(element =>
+        var (before, heads) = (Stored(owner), HeadsIn(Held(owner, Key)).Count);
+        owner.Floor = _floor;
+        foreach (var name in owner.Records.Keys.ToList())
         {
-            var adds = _done.Where(done => done.Kind == Kind.Add && done.Element == element).ToList();
-            return adds.Count > 0
-                && adds.TrueForAll(static add => add.Holders >= WritesNeeded)
-                && _done.Exists(gone =>
-                    gone.Removes(element) && gone is { Holders: >= WritesNeeded, Asked: 2 } && adds.TrueForAll(add => add.Time < gone.Time)
-                )
-                && Shows(one.Answer(element).Merge(other.Answer(element)));
-        });
+            owner.Records[name] = Held(owner, name).Swept(_floor.Physical, lastWriteWins: true);
+        }
+
+        Demand(Stored(owner).SequenceEqual(before), heads > 1 ? SweepRevives : "!a sweep changes what shows");
     }
 
-    // Everybody meets, and all that is late arrives.
-    private string? End()
+    // CollectionTidier: has the first owner write the head anew, or else purges (rule 7).
+    private void Tidy(Member owner)
     {
-        _sides = null;
-        foreach (var (to, _, records) in _late)
+        owner.Floor = _floor;
+        var (record, isEager) = (Held(owner, Key), broken == BrokenCollection.Rule7PurgesAboveTheFloor);
+        var isSettled = HeadOf(record, Now(owner)) is null || Run(Owners.First(first => Reaches(owner, first)), "settle", "");
+        if (!isSettled || !(record.Context.Entries.IsEmpty || isEager) || broken == BrokenCollection.Rule7NeverPurges)
         {
-            Take(_owners[to], records);
+            return;
         }
 
-        for (var round = 0; round < 2; round++) // the second one clears what the first one brought of heads
+        var listed = HeadsIn(record).Aggregate(0UL, static (all, head) => all | head.Generations);
+        foreach (var name in Names.Where(name => Held(owner, name).Context.Under(record.Context.Floor).Entries.IsEmpty || isEager))
         {
-            foreach (var name in Elements.Prepend(ElementOwner.Head))
-            {
-                Equalize(name, _owners);
-            }
+            var held = Held(owner, name);
+            var kept = held.Siblings.ToArray().Where(version => !_adds.TryGetValue(version.Dot, out var add) || add.IsOf(listed));
+            Assert.True(Container.TryCreate([.. kept], held.Context, out var purged));
+            Merge(owner, name, purged);
         }
-
-        var shown = Shown(_owners[0]);
-        if (_owners.Exists(owner => Shown(owner) != shown))
-        {
-            return "the owners differ";
-        }
-
-        foreach (var element in Elements)
-        {
-            var adds = _done.Where(done => done.Kind == Kind.Add && done.Element == element).ToList();
-            var removals = _done.Where(done => done.Removes(element)).ToList();
-            var isThere = shown.Contains(element, StringComparison.Ordinal);
-            if (!isThere && adds.Exists(add => removals.TrueForAll(removal => removal.Time < add.Time || Apart(add, removal))))
-            {
-                return $"{element} was added, and no removal could know it, but it is gone";
-            }
-
-            if (
-                isThere
-                && removals.Exists(removal =>
-                    removal.Asked == 2
-                    && adds.TrueForAll(add => add.Time < removal.Time && add.Holders >= WritesNeeded && !Apart(add, removal))
-                )
-            )
-            {
-                return $"{element} was removed, and is back";
-            }
-        }
-
-        var floor = _owners.Max(static owner => owner.Last);
-        _owners.ForEach(owner => owner.Raise(floor));
-        for (var round = 0; round < 12; round++)
-        {
-            foreach (var owner in _owners)
-            {
-                owner.Clear();
-                owner.Sweep(ref _chance);
-            }
-        }
-
-        return _owners.Exists(owner => Shown(owner) != shown) ? "a sweep has changed what shows" : null;
     }
 
-    private static bool Apart(Operation add, Operation removal) =>
-        add.Partition == removal.Partition && add.Sides is { } sides && sides[add.Owner] != sides[removal.Owner];
-
-    private static string Shown(ElementOwner owner) => string.Concat(Elements.Where(element => Shows(owner.Answer(element))));
-
-    private static bool Shows(Container container) =>
-        container.Siblings.ToArray().Any(static sibling => sibling.Kind != ValueKind.Tombstone);
-
-    private static Container Merge(Container one, Container other) => one.Merge(other);
-
-    private sealed record Operation(Kind Kind, string Element, long Time, int Owner, int Holders, int Asked, int Partition, int[]? Sides)
+    private sealed class Member(int number)
     {
-        public bool Removes(string element) => Kind == Kind.Delete || (Kind == Kind.Remove && Element == element);
+        public int Number => number;
+        public char Digit => (char)('0' + number);
+        public bool IsOwner => number < 3;
+        public Dictionary<string, Container> Records { get; } = [];
+        public Memory? Memory { get; set; }
+        public Opened? Opened { get; set; }
+        public HybridTime Floor { get; set; }
+        public HybridTime Last { get; set; }
+        public ulong Actor { get; set; }
+        public int Skew { get; set; }
     }
 }
