@@ -212,6 +212,12 @@ public sealed class Container
             return this;
         }
 
+        // The expiry of one head may count for a concurrent one that has none, so they go together.
+        if (HasHead(expired, isVisible: true) && HasHead(expired, isVisible: false))
+        {
+            return this;
+        }
+
         // Heads and elements of collections merge by rules of their own, whatever the policy of their prefix.
         lastWriteWins &= Level < ClusterLevel.OfCollections;
         var kept = new List<Sibling>(_siblings.Length);
@@ -230,6 +236,10 @@ public sealed class Container
 
         return kept.Count == _siblings.Length ? this : new Container([.. kept], Context);
     }
+
+    private bool HasHead(UnixTime now, bool isVisible) =>
+        Has(ValueKind.Collection)
+        && Array.Exists(_siblings, sibling => sibling.Kind == ValueKind.Collection && sibling.IsVisible(now) == isVisible);
 
     private bool HasVisibleCounter(UnixTime now) =>
         Array.Exists(_siblings, sibling => sibling.Kind == ValueKind.Counter && sibling.IsVisible(now));

@@ -70,32 +70,41 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         cached.IsLoaded = true;
     }
 
-    // Returns false if a read has failed. The records that are left count as arrivals then.
+    // Returns false if a read has failed. The records that are left count as arrivals then. Reads that fail beside others that succeed may
+    // have found a link full, and are sent again, fewer at a time.
     private async Task<bool> ReadAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int needed)
     {
-        var isRead = true;
-        foreach (var some in records.Chunk(ReadsAtOnce))
+        var left = new Queue<Key>(records);
+        for (var atOnce = ReadsAtOnce; left.Count > 0 && atOnce > 0; )
         {
-            var reads = isRead
-                ? Array.ConvertAll(some, key =>
-                    coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()
-                )
-                : null;
-            for (var index = 0; index < some.Length; index++)
+            var (reads, failed) = (new List<(Key Key, Task<QuorumReading> Reading)>(), 0);
+            while (reads.Count < atOnce && left.TryDequeue(out var key))
             {
-                if (reads is not null && await reads[index] is { Container: { } container })
+                reads.Add((key, coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()));
+            }
+
+            foreach (var (key, reading) in reads)
+            {
+                if (await reading is { Container: { } container })
                 {
-                    cached.Take(some[index], container);
+                    cached.Take(key, container);
                 }
                 else
                 {
-                    isRead = false;
-                    cached.NoteArrival(some[index]);
+                    failed++;
+                    left.Enqueue(key);
                 }
             }
+
+            atOnce = failed > 0 ? reads.Count - failed : Math.Min(atOnce + 1, ReadsAtOnce);
         }
 
-        return isRead;
+        foreach (var key in left)
+        {
+            cached.NoteArrival(key);
+        }
+
+        return left.Count == 0;
     }
 
     // Returns true if so many owners have listed all their elements. All that can be reached are asked, since they may have more.
@@ -119,7 +128,12 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             pages.Add(own);
             listed.UnionWith(pages.SelectMany(static page => page.Page).Select(static held => held.Key));
             var end = pages.Min(static page => page.Covered?.Key);
-            if (answers < needed || !await MergeAsync(cluster, cached, Differing(cached, pages, end), answers, needed))
+            var (differing, stale) = Differences(cached, pages, end);
+            if (
+                answers < needed
+                || !await MergeAsync(cluster, cached, differing, answers, needed)
+                || !await ReadAsync(cluster, cached, stale, needed: 1)
+            )
             {
                 return false;
             }
@@ -180,18 +194,25 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         await ReadAsync(cluster, cached, records, answers)
         || (answers > needed && await ReadAsync(cluster, cached, cached.TakeArrivals(), needed));
 
-    // Memory is compared too: this node's disk may have got a record since the arrivals were read.
-    private static List<Key> Differing(CachedCollection cached, List<PeerReply.Keys> pages, Key? end) =>
-        [
-            .. pages
-                .SelectMany(static page => page.Page)
-                .Where(held => end is not { } last || held.Key.CompareTo(last) <= 0)
-                .GroupBy(static held => held.Key)
-                .Where(copies =>
-                    copies.Count() < pages.Count
-                    || !cached.Agrees(copies.Key, copies.First().Container)
-                    || copies.Any(held => held.Unknowing || held.Container.Digest != copies.First().Container.Digest)
-                )
-                .Select(static copies => copies.Key),
-        ];
+    // Returns the records in which the owners differ, and those in which only memory does: this node's disk may have got one since the
+    // arrivals were read.
+    private static (List<Key> Differing, List<Key> Stale) Differences(CachedCollection cached, List<PeerReply.Keys> pages, Key? end)
+    {
+        var (differing, stale) = (new List<Key>(), new List<Key>());
+        var listed = pages.SelectMany(static page => page.Page).Where(held => end is not { } last || held.Key.CompareTo(last) <= 0);
+        foreach (var copies in listed.GroupBy(static held => held.Key))
+        {
+            var first = copies.First().Container;
+            if (copies.Count() < pages.Count || copies.Any(held => held.Unknowing || held.Container.Digest != first.Digest))
+            {
+                differing.Add(copies.Key);
+            }
+            else if (!cached.Agrees(copies.Key, first))
+            {
+                stale.Add(copies.Key);
+            }
+        }
+
+        return (differing, stale);
+    }
 }

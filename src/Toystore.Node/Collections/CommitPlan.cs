@@ -65,8 +65,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
     private static PlannedWrite Removal(ElementRecords records, Element element) => new(records.KeyOf(element), Covering(null, element));
 
-    // A removal covers only the versions that were seen, so a concurrent write of the element stays. An element whose dot is not known was
-    // written as a hint, or has had to get another dot.
+    // A removal covers only the versions that were seen, so a concurrent write of the element stays.
     private static ClientWrite Covering(Value? value, Element? before)
     {
         var seen = before is null || before.Dot == default ? default : VersionVector.Of(before.Dot);
@@ -113,7 +112,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             AddKey(key, key.Content.String, ValueKind.Bytes, null);
         }
 
-        if (old is not null)
+        // An expired collection is left to the purge: the other side of a partition may have given it more time.
+        if (old is not null && key.Found.Collection is not null)
         {
             AddLeftovers(old, key.Replaced ?? [], collection);
         }

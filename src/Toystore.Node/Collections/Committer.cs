@@ -97,10 +97,10 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             (batch.Keys[index], batch.Writes[index]) = writes[index];
         }
 
-        var (outcome, local) = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
-        for (var index = 0; index < local.Length; index++)
+        var outcome = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
+        for (var index = 0; index < writes.Count; index++)
         {
-            writes[index].Element?.Dot = local[index].Newest;
+            writes[index].Element?.Dot = batch.Dots[index];
         }
 
         return outcome;

@@ -49,6 +49,7 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
         {
             Head = head,
             Cached = cached,
+            IsPartial = !isWhole,
             Version = VersionOf(record, isAlive, cached.Digest),
 
             // An expired head is never swept while an earlier one without an expiry stands beside it.

@@ -142,9 +142,10 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             return found;
         }
 
-        if (this[key].Content.Collection is { } emptied && emptied.Type == type)
+        // A collection ends with its last element, and so does its expiry. One that only looks empty here has not ended.
+        if (this[key] is { Content.Collection: { } emptied } open && emptied.Type == type)
         {
-            Set(key, new KeyContent(null, emptied));
+            Set(key, open.IsPartial ? open.Content : new KeyContent(null, emptied));
             return emptied;
         }
 

@@ -22,6 +22,9 @@ internal class OpenKey(Key key, KeyContent found)
     /// <summary>True if the stored head of the collection is not what a write would make it now.</summary>
     public bool IsUnsettled { get; init; }
 
+    /// <summary>True if the collection may have elements that this node does not know.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>True for a copy of a key in another slot, which cannot be written.</summary>
     public bool IsForeign { get; init; }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -73,9 +74,14 @@ internal sealed partial class Coordinator
             deadline
         );
 
-    // `before`: the first try, if the owners have been asked already.
+    // `before`: the first try, if the owners have been asked already. `minted`: told the dot of each try.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> SpreadAsync(CoordinatedWrite request, ClientWrite write, FirstTry? before = null)
+    private async ValueTask<WriteOutcome?> SpreadAsync(
+        CoordinatedWrite request,
+        ClientWrite write,
+        FirstTry? before = null,
+        Action<Dot>? minted = null
+    )
     {
         // Step 6 of a PUT (ARCHITECTURE.md): the other owners get the new version while this node stores it.
         for (var attempt = 0; ; attempt++)
@@ -93,6 +99,7 @@ internal sealed partial class Coordinator
                 return attempt == 0 ? refused : Superseded(request, write, refused.Detail);
             }
 
+            minted?.Invoke(local.Newest);
             if (write.CoversHeld)
             {
                 // From here on others may have read this try, and may write with it in view. So the write covers no more than it does now.

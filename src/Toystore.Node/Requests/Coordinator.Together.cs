@@ -25,15 +25,11 @@ internal sealed partial class Coordinator
     private static readonly WriteOptions Stepping = Merging with { Precondition = new Precondition.Present() };
 
     /// <summary>
-    /// Writes records. Returns the outcome, and each write as this owner has taken it, if it has. No outcome: nothing was stored, since the
-    /// slot has changed, or a record that the writes were made of.
+    /// Writes records, and fills in their dots. Returns null if nothing was stored, since the slot has changed, or a record that the writes
+    /// were made of.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(WriteOutcome? Outcome, LocalWrite[] Local)> WriteTogetherAsync(
-        ClusterSnapshot cluster,
-        RecordBatch batch,
-        Deadline deadline
-    )
+    public async ValueTask<WriteOutcome?> WriteTogetherAsync(ClusterSnapshot cluster, RecordBatch batch, Deadline deadline)
     {
         var slot = Slot.Of(batch.Keys[0]);
         var (options, needed) = (batch.IsStep ? Stepping : Merging, OwnersNeeded.Of(cluster, slot, isStrict: batch.IsStep));
@@ -51,25 +47,30 @@ internal sealed partial class Coordinator
         );
         if (TooFew(cluster, slot, needed, request.Sloppy) is { } refused)
         {
-            return (refused, []);
+            return refused;
         }
 
         if (cluster.PositionOfSelf(slot) < 0)
         {
-            return (await SpreadEachAsync(request, batch, [], []), []);
+            return await SpreadEachAsync(request, batch, [], []);
         }
 
         var local = await WriteHereAsync(request, batch);
         if (local[0].Refusal != CopyRefusal.None)
         {
-            return (local[0].Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? null : Refused(local[0], await local[0].Stored), []);
+            return local[0].Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? null : Refused(local[0], await local[0].Stored);
+        }
+
+        for (var index = 0; index < local.Length; index++)
+        {
+            batch.Dots[index] = local[index].Newest;
         }
 
         // Half of the time is left for the records one by one.
         var answers = Send(request, batch, local);
         return await answers.AreEnoughAsync(Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time), parts.Wheel)
-            ? (new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability), local)
-            : (await SpreadEachAsync(request, batch, local, answers.SoFar()), local);
+            ? new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability)
+            : await SpreadEachAsync(request, batch, local, answers.SoFar());
     }
 
     private async ValueTask<LocalWrite[]> WriteHereAsync(CoordinatedWrite request, RecordBatch batch)
@@ -167,7 +168,8 @@ internal sealed partial class Coordinator
                                 Since = 0,
                                 Permit = null,
                             },
-                            local.Length > 0 ? new FirstTry(local[index], answers) : null
+                            local.Length > 0 ? new FirstTry(local[index], answers) : null,
+                            dot => batch.Dots[index] = dot
                         )
                         .AsTask()
                 )
@@ -189,6 +191,9 @@ internal sealed partial class Coordinator
 /// <param name="ToBegin">The deadline after which they do not begin.</param>
 internal sealed record RecordBatch(Key[] Keys, ClientWrite[] Writes, bool IsStep, Deadline ToBegin)
 {
+    /// <summary>The dot that each write has got last; <c>default</c> while it has none.</summary>
+    public Dot[] Dots { get; } = new Dot[Keys.Length];
+
     /// <summary>The test whether the collection in this node's memory has the write of a record already; null if none has.</summary>
     public Predicate<Key>? IsKnown { get; init; }
 }

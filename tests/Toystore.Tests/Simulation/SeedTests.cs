@@ -228,6 +228,9 @@ public sealed class SeedTests
     public void Elements_of_a_head_that_a_concurrent_string_hides_are_purged() => Assert.Null(Replay.Failure(15_000_239));
 
     [Fact]
+    public void A_collection_is_loaded_through_links_that_take_few_calls() => Assert.Null(Replay.Failure(15_011_450));
+
+    [Fact]
     public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390));
 
     [Fact]

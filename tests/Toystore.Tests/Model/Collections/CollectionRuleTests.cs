@@ -4,7 +4,7 @@ namespace Toystore.Tests.Model.Collections;
 public sealed class CollectionRuleTests
 {
     [Fact]
-    public void No_run_breaks_a_promise_but_in_a_known_gap() => Assert.Empty(Violations(BrokenCollection.Nothing, 2_000));
+    public void No_run_breaks_a_promise() => Assert.Empty(Violations(BrokenCollection.Nothing, 2_000));
 
     [Theory]
     [InlineData(BrokenCollection.Rule1AddLeavesTheHead)]
@@ -33,21 +33,16 @@ public sealed class CollectionRuleTests
     [InlineData("stale remover", "part 2, 0 add x, heal, 2 remove x", "")]
     [InlineData("two versions", "part 24, 0 add x1, 2 add x2, drain, part 24, 0 del, 2 add y", "y")]
     [InlineData("late copy", "0 add x, part 2, 0 drop, 0 add y, heal, 1 repair x 2, 1 repair k 2", "y")]
+    [InlineData("extended expiry", "0 add x, 0 expire, part 24, 0 expire late, wait, 2 add y", "x y")]
+    [InlineData("dropped expiry", "0 add x, part 2, 0 expire, part 34, 3 add y", "")]
+    [InlineData("early sweep", "0 add x, part 24, 0 expire, 2 add y, wait, drain, floor, 0 sweep", "")]
+    [InlineData("delivered add", "part 34, 3 add x, drain, part 03, 0 add y, part 34, 3 remove x", "y")]
     public void A_scene_ends_as_promised(string scene, string steps, string shown) =>
-        Assert.Equal((scene, shown), (scene, CollectionWorld.Play(steps)));
-
-    // These results are wrong. Decision 0019 says what would close each gap.
-    [Theory]
-    [InlineData("extended expiry", "0 add x, 0 expire, part 24, 0 expire late, wait, 2 add y", "y")]
-    [InlineData("dropped expiry", "0 add x, part 2, 0 expire, part 34, 3 add y", "x y")]
-    [InlineData("early sweep", "0 add x, part 24, 0 expire, 2 add y, wait, drain, floor, 0 sweep", CollectionWorld.SweepRevives)]
-    [InlineData("delivered add", "part 34, 3 add x, drain, part 03, 0 add y, part 34, 3 remove x", CollectionWorld.StandInMisses)]
-    public void A_known_gap_is_open(string scene, string steps, string shown) =>
         Assert.Equal((scene, shown), (scene, CollectionWorld.Play(steps)));
 
     private static IEnumerable<string> Violations(BrokenCollection broken, int runs) =>
         from seed in Enumerable.Range(0, runs)
         let result = CollectionWorld.Play(RandomSchedule.Of(seed), broken)
-        where result.StartsWith('!') && result is not (CollectionWorld.SweepRevives or CollectionWorld.StandInMisses)
+        where result.StartsWith('!')
         select $"seed {seed}: {result}";
 }

@@ -5,10 +5,6 @@ namespace Toystore.Tests.Model.Collections;
 /// <summary>What docs/collections.md promises, demanded of every read with a strict quorum, and of all owners in the end.</summary>
 internal sealed partial class CollectionWorld
 {
-    // The two known gaps of the rules (decision 0019) have messages of their own.
-    public const string SweepRevives = "!the sweep of an expired head lets a concurrent one show";
-    public const string StandInMisses = "!a stand-in's removal does not cover an add that it has delivered";
-
     private const string Tidying = "wait, drain, floor, 0 tidy, 1 tidy, 2 tidy, 0 sweep, 1 sweep, 2 sweep";
 
     private readonly Dictionary<Dot, Add> _adds = [];

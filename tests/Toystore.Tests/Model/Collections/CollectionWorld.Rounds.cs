@@ -42,10 +42,9 @@ internal sealed partial class CollectionWorld
                 {
                     next = new Head(type, 1UL << (++_creations * 37 % 64));
                     member.Memory = new Memory(type, next.Generations) { WholeUnder = 0 };
-                    removed = [.. old?.Elements.Keys.Where(name => name != word[..1]) ?? []];
                 }
 
-                next = shown.Count == 0 ? next.Expiring(null, now) : next;
+                next = shown.Count == 0 && member.Memory!.WholeUnder is not null ? next.Expiring(null, now) : next;
                 break;
             case "remove" when shown.Contains(word):
             case "pop" when hasQuorum && shown.Count > 0:
@@ -63,7 +62,6 @@ internal sealed partial class CollectionWorld
                 when hasQuorum
                     && head is not null
                     && (live is null ? record.Siblings.Length > 1 : head.Digest != live.Digest || shown.Count == 0):
-                removed = live is null ? [.. old!.Elements.Keys] : [];
                 break;
             default:
                 return hasQuorum;
@@ -76,10 +74,10 @@ internal sealed partial class CollectionWorld
             old!.Elements.Remove(name, out var saw);
             ended.AddRange(old == live ? saw! : []);
             var seen =
-                member.IsOwner && broken != BrokenCollection.Rule2RemovalCoversWhatIsHeld
+                broken != BrokenCollection.Rule2RemovalCoversWhatIsHeld
                     ? saw!.Aggregate(default(VersionVector), static (all, add) => all.With(add.Dot))
                     : Held(member, name).Context;
-            Demand(saw!.TrueForAll(add => seen.Covers(add.Dot)) || old != live, StandInMisses);
+            Demand(saw!.TrueForAll(add => seen.Covers(add.Dot)) || old != live, "!a removal does not cover an add that it has seen");
             if (verb != "del" || broken != BrokenCollection.Rule2DeleteLeavesTheElements)
             {
                 batch[name] = Held(member, name)

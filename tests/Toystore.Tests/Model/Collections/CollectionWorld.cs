@@ -184,14 +184,14 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
 
     private void Sweep(Member owner)
     {
-        var (before, heads) = (Stored(owner), HeadsIn(Held(owner, Key)).Count);
+        var before = Stored(owner);
         owner.Floor = _floor;
         foreach (var name in owner.Records.Keys.ToList())
         {
             owner.Records[name] = Held(owner, name).Swept(_floor.Physical, lastWriteWins: true);
         }
 
-        Demand(Stored(owner).SequenceEqual(before), heads > 1 ? SweepRevives : "!a sweep changes what shows");
+        Demand(Stored(owner).SequenceEqual(before), "!a sweep changes what shows");
     }
 
     // CollectionTidier: has the first owner write the head anew, or else purges (rule 7).

@@ -127,6 +127,33 @@ public sealed class RoundTests
         );
 
     [Fact]
+    public void A_scan_shows_each_element_that_stays_once() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} {Members(300)}");
+                var (cursor, shown) = ("0", new List<string>());
+                for (var page = 0; page == 0 || cursor != "0"; page++)
+                {
+                    if (page == 3)
+                    {
+                        cluster.Part(owners[0]); // the cursor holds at the next owner, too
+                    }
+
+                    var words = (await cluster.AskAsync(owners[1], $"sscan {{t}} {cursor} count 20")).Split(
+                        ['[', ']', ' '],
+                        StringSplitOptions.RemoveEmptyEntries
+                    );
+                    cursor = words[0];
+                    shown.AddRange(words[1..].Where(static member => member[0] != 'x'));
+                    await cluster.ExecAsync(owners[1], $"sadd {{t}} x{page} xx{page}", $"srem {{t}} x{page - 1}");
+                }
+
+                Assert.Equal(Enumerable.Range(0, 300), shown.Select(int.Parse).Order());
+            }
+        );
+
+    [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
         Run(
             async (cluster, owners) =>

@@ -1,0 +1,87 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Five nodes, N = 3: what becomes of expiries, and of the writes of stand-ins, when two sides of a partition meet.</summary>
+public sealed class SidesTests
+{
+    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+
+    [Fact]
+    public void A_side_that_missed_a_longer_expiry_removes_nothing() => TestCluster.Run(Five, async cluster =>
+        {
+            var (owners, others) = Roles(cluster);
+            await cluster.AskAsync(0, "sadd {t} x");
+            await cluster.AskAsync(0, "expire {t} 5");
+            await cluster.PassAsync(10);
+            cluster.Part(owners[2], others[0]);
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "expire {t} 9000"));
+            await cluster.PassAsync(6_000);
+            Assert.Equal("1", await cluster.AskAsync(owners[2], "sadd {t} y"));
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal("[x y]", await cluster.AskAsync(0, "smembers {t}"));
+        });
+
+    [Fact]
+    public void An_add_where_no_element_is_known_keeps_the_expiry() => TestCluster.Run(Five, async cluster =>
+        {
+            var (owners, others) = Roles(cluster);
+            await cluster.AskAsync(0, "sadd {t} x");
+            await cluster.PassAsync(10);
+            cluster.Part(owners[2]);
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "pexpireat {t} 4102444800000"));
+            await cluster.PassAsync(1_000);
+            cluster.Heal();
+            cluster.Part(others);
+            Assert.Equal("1", await cluster.AskAsync(others[0], "sadd {t} y"));
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal(
+                "[x y] 4102444800000",
+                $"{await cluster.AskAsync(0, "smembers {t}")} {await cluster.AskAsync(0, "pexpiretime {t}")}"
+            );
+        });
+
+    [Fact]
+    public void A_stand_in_removes_an_add_that_it_has_delivered() => TestCluster.Run(Five, async cluster =>
+        {
+            var (owners, others) = Roles(cluster);
+            await cluster.PassAsync(10);
+            cluster.Part(others);
+            Assert.Equal("1", await cluster.AskAsync(others[0], "sadd {t} x"));
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            cluster.Part(owners[2]);
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} y"));
+            await cluster.PassAsync(1_000);
+            cluster.Heal();
+            cluster.Part(others);
+            var reply = await cluster.AskAsync(others[0], "srem {t} x");
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal("1 [y]", $"{reply} {await cluster.AskAsync(0, "smembers {t}")}");
+        });
+
+    [Fact]
+    public void A_sweep_leaves_an_expired_collection_expired()
+    {
+        var head = new CollectionHead(KeyType.Set, [1]);
+        var expiring = head with { ExpirySetAt = new UnixTime(10) };
+        var record = Container
+            .Empty.Put(new Sibling(At(1, 10), expiring.ToValue().Bytes, null, new UnixTime(50), kind: ValueKind.Collection), default)
+            .Put(new Sibling(At(2, 20), head.ToValue().Bytes, kind: ValueKind.Collection), default);
+        var now = new UnixTime(100);
+        Assert.False(CollectionHead.Of(record, now)!.IsAlive(now));
+        Assert.NotEqual(true, CollectionHead.Of(record.Under(HybridTime.At(now)).Swept(now, lastWriteWins: true), now)?.IsAlive(now));
+
+        static Dot At(ulong node, long time) => new(new ActorId(new NodeId(node), 1), HybridTime.At(new UnixTime(time)));
+    }
+
+    private static (int[] Owners, int[] Others) Roles(TestCluster cluster) =>
+        (cluster.OwnersOf("{t}"), [.. Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}"))]);
+}
