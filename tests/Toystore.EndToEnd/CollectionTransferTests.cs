@@ -62,6 +62,13 @@ public sealed class CollectionTransferTests : RealProcessTests
         AskAll(redis, ["RPUSH list more", "ZADD zset 1 more", "EXPIRE zset 1000"]);
         (await cluster[3].RunAsync("import", folder)).Expect(0);
         Assert.Equal(before, AskAll(redis, Reads));
+
+        var hash = Path.Combine(folder, "hash.toystore.jsonl");
+        var text = await File.ReadAllTextAsync(hash, Cancel);
+        Assert.Contains("2100-", text, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(hash, text.Replace("2100-", "2020-", StringComparison.Ordinal), Cancel);
+        (await cluster[3].RunAsync("import", folder)).Expect(0);
+        Assert.Equal(before, AskAll(redis, Reads)); // an expired collection deletes nothing
     }
 
     [Fact]

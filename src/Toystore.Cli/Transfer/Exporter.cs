@@ -19,6 +19,9 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
     private readonly ConcurrentDictionary<string, bool> _safe = new(StringComparer.Ordinal);
     private int _names;
 
+    /// <summary>The options of the reads, such as the policy for keys with several values.</summary>
+    public ReadOptions Reads { get; init; } = new();
+
     /// <summary>
     /// Exports all keys with the prefix. Values that cannot be exported are recorded in the tally. Returns null, or the outcome with which
     /// the listing failed.
@@ -118,9 +121,6 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
                 break;
         }
     }
-
-    /// <summary>The options of the reads, such as the policy for keys with several values.</summary>
-    public ReadOptions Reads { get; init; } = new();
 
     // Returns false if the collection was deleted meanwhile, or has failed.
     private async Task<bool> CopyAsync(Key key, string shown, ReadOnlyMemory<byte> header, Stream file, CancellationToken cancellationToken)

@@ -125,6 +125,12 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
     private async Task ImportCollectionAsync(string file, string path, CancellationToken cancellationToken)
     {
         var expiresAt = (await PagesAsync(file, path, cancellationToken).LastAsync(cancellationToken)).Page.ExpiresAt;
+        if (expiresAt <= time.GetUtcNow())
+        {
+            tally.Skip();
+            return; // writing it would only delete what the key holds
+        }
+
         var isFirst = true;
         await foreach (var (key, page) in PagesAsync(file, path, cancellationToken).Where(static each => each.Page.Elements.Count > 0))
         {

@@ -72,7 +72,7 @@ internal static class TransferProgress
             await terminal.Error.WriteLineAsync($"{failure.File}: {failure.Reason}");
         }
 
-        var links = tally.Skipped == 0 ? "" : $", {tally.Skipped} links and special files skipped";
+        var links = tally.Skipped == 0 ? "" : $", {tally.Skipped} links, special files and expired collections skipped";
         var failed = tally.FailureCount == 0 ? "" : $", {tally.FailureCount} FAILED (named on the error output)";
         await terminal.Output.WriteLineAsync(
             FormattableString.Invariant(

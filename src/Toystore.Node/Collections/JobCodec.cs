@@ -15,7 +15,7 @@ internal static class JobCodec
     /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
-    private const int DepthMax = 1100;
+    private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     private static readonly Reply TooLarge = new Reply.Error(
         $"ERR The reply has more than {BytesMax >> 20} MiB, which do not pass between nodes: ask for it in parts. Whatever the command writes is written."

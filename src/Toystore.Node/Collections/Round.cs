@@ -15,6 +15,11 @@ namespace Toystore.Node.Collections;
 internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
 {
     private const int KeysMax = 100_000; // that one job may open by and by
+    private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
+
+    private static readonly Reply TooManyRuns = new Reply.Error(
+        "ERR The command has found more keys each time it ran, until its time was up; nothing was done. Name a script's keys in KEYS."
+    );
 
     private static readonly Reply NoQuorum = new Reply.Error(
         "CLUSTERDOWN Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
@@ -163,8 +168,10 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             job.IsStep ? Certainty.Strict
             : job.IsWrite ? Certainty.Alone
             : Certainty.Sloppy;
-        while (true)
+        var (seed, remaining) = (parts.Random.Next(), default(TimeSpan?));
+        for (var runs = 1; ; runs++)
         {
+            _keys.RestartDraws(seed);
             if (_certainty < needed || (isToDeputy && needed == Certainty.Strict))
             {
                 return NoQuorum;
@@ -184,6 +191,12 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             if (_locked.Count + missing.Count > KeysMax)
             {
                 return new Reply.Error($"ERR A command may use {KeysMax} keys that it does not name.");
+            }
+
+            // Half of the time is left for the other jobs, and for the commit.
+            if (deadline.Remaining(parts.Time) is var left && left <= (remaining ??= left) / 2 && runs > RunsInAnyCase)
+            {
+                return TooManyRuns;
             }
 
             foreach (var key in missing)

@@ -52,7 +52,7 @@ internal static class ElementChoice
         var moved = new Dictionary<int, int>(); // a shuffle of the ranks, of which only the changed places are kept
         for (var at = 0; at < Math.Abs(count); at++)
         {
-            var place = count < 0 ? keys.Random.Below(order.Count) : at + keys.Random.Below(order.Count - at);
+            var place = count < 0 ? keys.Draws.Below(order.Count) : at + keys.Draws.Below(order.Count - at);
             drawn.Add(order[moved.GetValueOrDefault(place, place)]);
             if (count > 0)
             {

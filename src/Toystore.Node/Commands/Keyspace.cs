@@ -17,12 +17,17 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     private readonly Dictionary<Key, OpenKey> _open = [];
     private readonly List<Change> _journal = [];
+    private ulong? _seed;
+    private NodeRandom? _draws;
 
     /// <summary>The moment at which all commands run.</summary>
     public DateTimeOffset Now => now;
 
     /// <summary>The source of chance.</summary>
     public NodeRandom Random => random;
+
+    /// <summary>The source of the chance that shows in replies (see <see cref="RestartDraws"/>).</summary>
+    public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
 
     /// <summary>The length of the longest string, and of the longest element, in bytes.</summary>
     public int ValueBytesMax => limits.ValueBytesMax;
@@ -49,6 +54,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             key.Content.Collection?.Changing = null;
         }
     }
+
+    /// <summary>
+    /// Begins <see cref="Draws"/> anew. A script that is run again for its keys gets the same seed, or one that makes keys of what it draws
+    /// would never have them all.
+    /// </summary>
+    public void RestartDraws(ulong seed) => (_seed, _draws) = (seed, null);
 
     /// <summary>Takes a key back that no command has changed.</summary>
     public void Close(Key key) => _open.Remove(key);
@@ -95,6 +106,22 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
 
         _journal.RemoveRange(length, _journal.Count - length);
+    }
+
+    /// <summary>
+    /// Joins the last change with the one before it, if both have replaced the content of the same key, so that the journal does not keep
+    /// what lay between. Returns true if it has. The first <paramref name="kept"/> changes stay as they are.
+    /// </summary>
+    public bool JoinLast(int kept)
+    {
+        if (_journal.Count - 2 < kept || _journal is not [.., Change.OfKey earlier, Change.OfKey last] || earlier.Key != last.Key)
+        {
+            return false;
+        }
+
+        _journal.RemoveAt(_journal.Count - 1);
+        last.Key.Changes--;
+        return true;
     }
 
     /// <summary>Makes sure that keys are open, so that a command which finds many of them on its way is run again only once.</summary>

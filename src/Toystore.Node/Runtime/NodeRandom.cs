@@ -4,9 +4,12 @@ namespace Toystore.Node.Runtime;
 /// A random number generator for a node whose requests run on many threads: SplitMix64 (Steele, Lea and Flood 2014) over a counter, seeded
 /// from the one <see cref="Random"/> that the node was given. The same seed and the same order of calls give the same numbers.
 /// </summary>
-internal sealed class NodeRandom(Random seed)
+internal sealed class NodeRandom(ulong seed)
 {
-    private ulong _state = (ulong)seed.NextInt64(long.MinValue, long.MaxValue);
+    private ulong _state = seed;
+
+    public NodeRandom(Random seed)
+        : this((ulong)seed.NextInt64(long.MinValue, long.MaxValue)) { }
 
     /// <summary>Returns a random number of 64 bits.</summary>
     public ulong Next()

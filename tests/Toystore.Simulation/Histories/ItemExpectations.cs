@@ -156,8 +156,12 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
         // What is added and removed in one round leaves nothing on any disk.
         return item.Versions.Count == 0
             ? item.Adder is not { } adder || adder.BeganAt <= command.OverAt
-            : RemovalsOf(item).Exists(command.MayHaveWritten) || (isDelete && EndsOf(command).Any(end => heads.Exists(end.Knows)));
+            : RemovalsOf(item).Exists(command.MayHaveWritten) || (isDelete && EndsOf(command).Any(end => Ends(end, heads)));
     }
+
+    // A delete where the last write wins may know only the last head, which has replaced the others.
+    private bool Ends(StoredVersion end, List<StoredVersion> heads) =>
+        heads.Exists(end.Knows) || commands.VersionsOf(end.Record).Any(later => end.Knows(later) && heads.Exists(later.Knows));
 
     private bool HasRemoved(CommandOp command, Item item, CommandOp read)
     {

@@ -7,23 +7,26 @@ namespace Toystore.Node.Commands.Scripts;
 /// <param name="keys">The keyspace.</param>
 /// <param name="budget">The bounds of the run.</param>
 /// <param name="mayWrite">False if commands that write are refused.</param>
-internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : LuaMachine(budget, ScriptGlobals.Table, SeedOf(keys))
+internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
+    : LuaMachine(budget, ScriptGlobals.Table, keys.Draws.Next() >> 16)
 {
     private const int CommandSteps = 100;
     private const int WordSteps = 20;
     private const int ElementSteps = 10;
     private const int ChangeBytes = 256;
+    private const int BytesCopiedInStep = 16;
 
     // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
     private static readonly FrozenSet<string> Scanning = (
         "bitcount bitop bitpos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore linsert lpos lrem "
-        + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore zdiff zdiffstore zinter "
-        + "zintercard zinterstore zunion zunionstore"
+        + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore xinfo xpending zdiff "
+        + "zdiffstore zinter zintercard zinterstore zunion zunionstore"
     )
         .Split(' ')
         .ToFrozenSet(StringComparer.Ordinal);
 
     private readonly KeyScout _scout = new(keys, budget);
+    private readonly int _changesBefore = keys.Journal.Count;
     private LuaTable? _keys;
     private LuaTable? _arguments;
 
@@ -78,9 +81,6 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
         : name.Span.SequenceEqual("ARGV"u8) ? _arguments
         : null;
 
-    // A script that is run again for its keys draws the same numbers, or one that makes a key of them would never have all its keys.
-    private static ulong SeedOf(Keyspace keys) => (((ulong)keys.Now.UtcTicks << 14) + (ulong)keys.Journal.Count) * 0x9e3779b97f4a7c15 >> 16;
-
     private Reply ResultOf(Script script)
     {
         if (TryCall(script.Main, 0) is not { } error)
@@ -108,13 +108,20 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
         return table;
     }
 
-    // The journal keeps all that a script has written, also what it has overwritten since, so each change counts as memory.
+    // The journal keeps what a script has overwritten, so each change counts as memory. A string that is changed again and again, as by
+    // SETBIT or APPEND, is kept once, and its copies count as work.
     private Reply RunAndPay(StoreCommand command, WordList request)
     {
         var mark = keys.Journal.Count;
         Budget.Spend(StepsOf(command, request));
         var reply = _scout.Run(request);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
+        if (keys.Journal.Count == mark + 1 && keys.Journal[mark] is Change.OfKey(var key, var before) && keys.JoinLast(_changesBefore))
+        {
+            Budget.Spend(BytesOf(key.Content) / BytesCopiedInStep);
+            Budget.Allocate(ChangeBytes + Math.Max(0, BytesOf(key.Content) - BytesOf(before)));
+        }
+
         for (var index = mark; index < keys.Journal.Count; index++)
         {
             Budget.Allocate(
@@ -144,6 +151,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite) : L
                         .Max(index => request.TryInteger(index, out var count) ? Math.Max(0, count) : (long?)0)
                         ?? 0
                 ),
+            "xpending" when request.Count > 3 && !request.Is(3, "IDLE"u8) => 0,
             var name when Scanning.Contains(name) => ContentsOf(command, request)
                 .Sum(static content => (ElementSteps * CountOf(content)) + (BytesOf(content) / 4)),
             _ => 0,

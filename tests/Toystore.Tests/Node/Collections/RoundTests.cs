@@ -154,6 +154,34 @@ public sealed class RoundTests
         );
 
     [Fact]
+    public void A_script_that_is_run_again_for_its_keys_pops_the_same_members() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}");
+                cluster.Fabric.Sent.Clear();
+                const string Source =
+                    "for _, id in ipairs(redis.call('spop', KEYS[1], 10)) do redis.call('set', '{t}' .. id, 1) end return 1";
+                Assert.Equal(Reply.One, await cluster.Nodes[owners[0]].Engine.Commands.RunAsync(Words.Of("eval", Source, 1, "{t}")));
+                Assert.Equal(11, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ReadDigest));
+            }
+        );
+
+    [Fact]
+    public void A_script_that_finds_keys_for_ever_is_ended_in_time_for_the_next_command() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                cluster.Link(owners[0], owners[1]).Delay = cluster.Link(owners[0], owners[2]).Delay = static () =>
+                    TimeSpan.FromMilliseconds(50);
+                const string Source = "for i = 1, 1e9 do redis.call('get', '{t}' .. i) end";
+                var script = cluster.Nodes[owners[0]].Engine.Commands.RunAsync(Words.Of("eval", Source, 1, "{t}"));
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} a"));
+                Assert.Contains("KEYS", Assert.IsType<Reply.Error>(await script).Text, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
         Run(
             async (cluster, owners) =>

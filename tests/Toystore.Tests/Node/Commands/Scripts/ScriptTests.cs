@@ -45,6 +45,31 @@ public sealed class ScriptTests
         Assert.Single(_keys.Journal.OfType<Change.Message>());
     }
 
+    [Fact]
+    public void A_string_that_is_changed_again_and_again_is_kept_once()
+    {
+        _keys.Run(Words.Of("setbit", "string", 8_000_000, 1));
+        Assert.Equal(
+            Reply.Of(501),
+            Eval("for i = 1, 500 do redis.call('setbit', 'string', i, 1) end return redis.call('bitcount', 'string')")
+        );
+        Assert.Equal(2, _keys.Journal.Count);
+        _keys.UndoTo(1);
+        Assert.Equal(Reply.One, _keys.Run(Words.Of("bitcount", "string")));
+    }
+
+    [Fact]
+    public void Looking_through_pending_entries_counts_as_work()
+    {
+        Eval("for i = 1, 2000 do redis.call('xadd', 'set', '*', 'a', i) end redis.call('xgroup', 'create', 'set', 'g', '0')");
+        var polling = Eval("for i = 1, 20000 do redis.call('xpending', 'set', 'g', 'IDLE', 9, '-', '+', 1) end");
+        Assert.StartsWith("ERR The script has run for more than ", Assert.IsType<Reply.Error>(polling).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Scripts_that_run_together_draw_different_numbers() =>
+        Assert.NotEqual(Eval("return math.random(1e9)"), Eval("return math.random(1e9)"));
+
     [Theory]
     [InlineData("redis.call('get', 'other')")]
     [InlineData("redis.pcall('get', 'other')")]
@@ -72,7 +97,9 @@ public sealed class ScriptTests
     public void A_script_that_is_run_again_draws_the_same_key()
     {
         const string Source = "return redis.call('incr', 'key' .. math.random(1e9))";
+        _keys.RestartDraws(7);
         _keys.Open(new OpenKey(Assert.Single(Assert.Throws<KeysNeededException>(() => Eval(Source)).Keys), default));
+        _keys.RestartDraws(7);
         Assert.Equal(Reply.One, Eval(Source));
     }
 
@@ -129,7 +156,7 @@ public sealed class ScriptTests
     [InlineData("local t = {} for i = 1, 15 do t = {t, t, t, t} end return t")]
     [InlineData("local t = {} for i = 1, 15 do t = {t, t, t, t} end return #cjson.encode(t)")]
     [InlineData("local t = {} for i = 1, 15 do t = {t, t, t, t} end return #cmsgpack.pack(t)")]
-    [InlineData("for i = 1, 100 do redis.call('setrange', 'string', 1e6, 'x') end")]
+    [InlineData("for i = 1, 100 do redis.call('setrange', 'string', 1e6, 'x') redis.call('sadd', 'set', i) end")]
     public void Memory_is_counted_before_it_is_allocated(string source)
     {
         var before = GC.GetAllocatedBytesForCurrentThread();
