@@ -126,11 +126,11 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
             if (command.AcrossSlotsAsync is { } run)
             {
-                return await run(this, request);
+                return await run(new Admitted(this), request);
             }
 
             slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
-            foreign = job.KeysOutside(slot);
+            foreign = Unfetched(job, slot);
         }
 
         for (var tries = 0; tries < TriesMax; tries++)
@@ -158,6 +158,9 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
         return new Reply.Error("TRYAGAIN The keys that the command reads have changed again and again; nothing was done.");
     }
+
+    private static List<Key>? Unfetched(Job job, Slot slot) =>
+        job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));
 
     private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, bool isStrict)
     {
@@ -208,6 +211,22 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
             await Task.Delay(parts.Limits.Timeout / 10, parts.Time);
             return known ?? 0;
+        }
+    }
+
+    // Runs the steps of a command that has been let in. Overload must not refuse the one that puts an item back.
+    private sealed class Admitted(CommandRouter commands) : ICommandRunner
+    {
+        public async ValueTask<Reply> RunAsync(Words request)
+        {
+            try
+            {
+                return await commands.RouteAsync(new Job([request.Kept()]));
+            }
+            catch (CommandException wrong)
+            {
+                return wrong.Reply;
+            }
         }
     }
 }

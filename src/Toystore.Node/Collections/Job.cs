@@ -72,7 +72,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         for (var index = 0; index < Commands.Count; index++)
         {
             var (request, command) = (Commands[index], CommandOf(Commands[index]));
-            isWrite |= command.IsWrite;
+            isWrite |= command.Writes(request);
             isStep |= command.IsStep(request);
             for (var word = 0; word < request.Count; word++)
             {

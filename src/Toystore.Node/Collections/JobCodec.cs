@@ -17,8 +17,9 @@ internal static class JobCodec
 
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
-    private static readonly Reply TooLarge = new Reply.Error(
-        $"ERR The reply has more than {BytesMax >> 20} MiB, which do not pass between nodes: ask for it in parts. Whatever the command writes is written."
+    /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
+    public static readonly Reply TooLarge = new Reply.Error(
+        $"ERR The reply has more than {BytesMax >> 20} MiB, which do not pass between nodes; nothing was done. Ask for it in parts."
     );
 
     private enum Tag : byte
@@ -68,7 +69,7 @@ internal static class JobCodec
         return from.IsWhole && jobs.Length > 0 ? new JobBatch(jobs, isToDeputy) : null;
     }
 
-    /// <summary>Encodes replies. An error stands for each one that has no room any more.</summary>
+    /// <summary>Encodes replies. An error stands for one that is too large by itself; a round gives no others.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -76,7 +77,7 @@ internal static class JobCodec
         to.Count(replies.Count);
         foreach (var reply in replies)
         {
-            Write(to, bytes.WrittenCount + SizeBound(reply) > BytesMax ? TooLarge : reply);
+            Write(to, SizeBound(reply) > BytesMax ? TooLarge : reply);
         }
 
         return bytes.WrittenMemory;
@@ -98,8 +99,19 @@ internal static class JobCodec
             Reply.Simple(var text) => 6 + (3L * text.Length),
             Reply.Error(var text) => 6 + (3L * text.Length),
             Reply.Verbatim(var text) => 6 + (3L * text.Length),
-            _ => 9 + (ItemsOf(reply)?.Sum(SizeBound) ?? 0),
+            _ => 9 + SizeBound(ItemsOf(reply) ?? []),
         };
+
+    private static long SizeBound(IReadOnlyList<Reply> items)
+    {
+        var bytes = 0L;
+        for (var index = 0; index < items.Count; index++)
+        {
+            bytes += SizeBound(items[index]);
+        }
+
+        return bytes;
+    }
 
     private static void Write(ByteWriter to, Job job)
     {

@@ -15,6 +15,7 @@ namespace Toystore.Node.Collections;
 internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
 {
     private const int KeysMax = 100_000; // that one job may open by and by
+    private const int ReplacedBytesMax = 32 << 20; // later jobs wait for the next round
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
     private static readonly Reply TooManyRuns = new Reply.Error(
@@ -140,19 +141,34 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
 
     private async ValueTask<List<Reply>> RunAsync(JobBatch batch)
     {
-        var replies = new List<Reply>(batch.Jobs.Length);
+        var (replies, bytes) = (new List<Reply>(batch.Jobs.Length), 0L);
         foreach (var job in batch.Jobs)
         {
             var before = _keys.Journal.Count;
-            if (before >= Committer.RecordsMax / 4 || await RunAsync(job, batch.IsToDeputy) is not { } reply)
+            var isFull = before >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
+            if (isFull || await RunAsync(job, batch.IsToDeputy) is not { } reply)
             {
                 break;
             }
 
-            _hasStep |= _keys.Journal.Count > before && job.IsStep;
+            // Nothing is popped for a reply that cannot be sent.
+            if ((bytes += JobCodec.SizeBound(reply)) > JobCodec.BytesMax && (replies.Count > 0 || _keys.Journal.Count > before))
+            {
+                _keys.UndoTo(before);
+                if (replies.Count > 0)
+                {
+                    break;
+                }
+
+                reply = JobCodec.TooLarge;
+            }
+
+            var hasChanged = _keys.Journal.Count > before;
+            _hasStep |= hasChanged && job.IsStep;
             if (_keys.Journal.Count > 0)
             {
-                _afterChange.Add((replies, replies.Count, _keys.Journal.Count > before));
+                _afterChange.Add((replies, replies.Count, hasChanged));
+                _keys.JoinLast(kept: 0);
             }
 
             replies.Add(reply);
@@ -236,7 +252,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
 
             return job.Watched.Any(watched => _keys[watched.Key] is var key && (key.Changes > 0 || key.Version != watched.Version))
                 ? (Reply.NullArray.Instance, null)
-                : (Reply.Of(job.Commands.Select(_keys.Run)), null);
+                : (_keys.RunAll(job.Commands), null);
         }
         catch (KeysNeededException needed)
         {

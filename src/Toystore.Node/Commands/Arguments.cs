@@ -59,7 +59,7 @@ internal static class Arguments
             < 0 => throw new CommandException("ERR timeout is negative"),
             > long.MaxValue / 1000 => throw new CommandException("ERR timeout is out of range"),
             0 or > int.MaxValue => System.Threading.Timeout.InfiniteTimeSpan,
-            var seconds => TimeSpan.FromSeconds(seconds),
+            var seconds => TimeSpan.FromSeconds(Math.Max(seconds, 0.001)),
         };
 
     /// <summary>Parses an argument as a decimal number, which may have a fraction and an exponent.</summary>

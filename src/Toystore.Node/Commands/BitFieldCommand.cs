@@ -24,6 +24,7 @@ internal static class BitFieldCommand
             Merges("bitfield", -2, static (keys, request) => Run(keys, request, mayWrite: true)) with
             {
                 IsStep = Writes,
+                OnlyReads = static request => !Writes(request),
             },
             Reads("bitfield_ro", -2, static (keys, request) => Run(keys, request, mayWrite: false)),
         ];

@@ -8,6 +8,7 @@ namespace Toystore.Node.Commands;
 internal static class Errors
 {
     public static readonly Reply Syntax = new Reply.Error("ERR syntax error");
+    public static readonly Reply LongChannel = new Reply.Error("ERR The name or pattern of a channel has at most 4096 bytes");
     public static readonly Reply NotAnInteger = new Reply.Error("ERR value is not an integer or out of range");
     public static readonly Reply NotAFloat = new Reply.Error("ERR value is not a valid float");
     public static readonly Reply Overflow = new Reply.Error("ERR increment or decrement would overflow");

@@ -52,6 +52,7 @@ internal sealed class GeoSearch
             Reads($"{name}_ro", -options, (keys, request) => Run(keys, request, Form.RadiusReadOnly)),
             Merges(name, -options, (keys, request) => Run(keys, request, Form.Radius)) with
             {
+                OnlyReads = request => TargetOf(request, options) is null,
                 FindKeys = request => TargetOf(request, options) is { } target ? [1, target] : [1],
                 FindTarget = request => TargetOf(request, options) ?? 1,
             },

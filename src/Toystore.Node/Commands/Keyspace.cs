@@ -35,6 +35,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>All changes that are not undone, in their order.</summary>
     public IReadOnlyList<Change> Journal => _journal;
 
+    /// <summary>The length of the replaced strings that the journal keeps, in bytes.</summary>
+    public long ReplacedBytes { get; private set; }
+
     /// <summary>The open keys.</summary>
     public Dictionary<Key, OpenKey>.ValueCollection Keys => _open.Values;
 
@@ -86,6 +89,19 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
     }
 
+    /// <summary>Runs the commands of a transaction, and returns their replies.</summary>
+    public Reply RunAll(IReadOnlyList<Words> requests)
+    {
+        var (replies, mark) = (new Reply[requests.Count], _journal.Count);
+        for (var index = 0; index < replies.Length; index++)
+        {
+            replies[index] = Run(requests[index]);
+            JoinLast(mark);
+        }
+
+        return new Reply.Array(replies);
+    }
+
     /// <summary>Undoes the last changes, until the journal has this length.</summary>
     public void UndoTo(int length)
     {
@@ -95,6 +111,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             {
                 case Change.OfKey(var key, var before):
                     (key.Content, key.Changes) = (before, key.Changes - 1);
+                    ReplacedBytes -= BytesOf(before);
                     break;
                 case Change.OfElement(var key, var collection, var before, var after):
                     collection.Replace(after, before);
@@ -121,6 +138,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
         _journal.RemoveAt(_journal.Count - 1);
         last.Key.Changes--;
+        ReplacedBytes -= BytesOf(last.Before);
         return true;
     }
 
@@ -218,10 +236,20 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public void Publish(bool isSharded, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message) =>
         _journal.Add(new Change.Message(isSharded, channel, message));
 
+    private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
+
     private void Set(Key key, KeyContent content)
     {
         var open = this[key];
+        if (ReplacedBytes > limits.CollectionBytesMax)
+        {
+            throw new CommandException(
+                $"OOM A transaction has replaced more than {limits.CollectionBytesMax >> 20} MiB of strings: split it."
+            );
+        }
+
         Note(open, new Change.OfKey(open, open.Content));
+        ReplacedBytes += BytesOf(open.Content);
         open.Content = content.ExpiresAt <= now ? default : content;
     }
 

@@ -122,7 +122,7 @@ internal static class ListCommands
         list.Put(position, request.Word(4));
         if (position.Length > ListPosition.BytesMax)
         {
-            Take(list, isLeft: true, list.Count).ForEach(item => Push(keys, list, item.Value.Span, isLeft: false));
+            ListPosition.Spread(keys, list, rank);
         }
 
         return Reply.Of(list.Count);
@@ -230,24 +230,14 @@ internal static class ListCommands
         return new Reply.Bulk(item);
     }
 
-    // An item that the target has certainly not taken goes back to where it was.
     private static async ValueTask<Reply> MoveAsync(ICommandRunner runner, Words request, (bool FromLeft, bool ToLeft) ends)
     {
-        var popped = await runner.RunAsync(Words.Of(ends.FromLeft ? "lpop" : "rpop", request[1]));
-        if (popped is not Reply.Bulk(var item))
-        {
-            return popped;
-        }
+        var popped = await ElementMoves.ProblemAsync(runner, "llen", request)
+            ?? await runner.RunAsync(Words.Of(ends.FromLeft ? "lpop" : "rpop", request[1]));
+        return popped is Reply.Bulk
+            ? await ElementMoves.GiveAsync(runner, Pushing(request[2], ends.ToLeft), Pushing(request[1], ends.FromLeft)) ?? popped
+            : popped;
 
-        if (await runner.RunAsync(Words.Of(ends.ToLeft ? "lpush" : "rpush", request[2], item)) is not Reply.Error(var problem) refused)
-        {
-            return popped;
-        }
-
-        return
-            problem.StartsWith("UNKNOWN", StringComparison.Ordinal)
-            || await runner.RunAsync(Words.Of(ends.FromLeft ? "lpush" : "rpush", request[1], item)) is not Reply.Error
-            ? refused
-            : Errors.MaybeDone($"The item has left the first list, and neither list took it: {problem}");
+        Words Pushing(ReadOnlyMemory<byte> list, bool isLeft) => Words.Of(isLeft ? "lpush" : "rpush", list, ((Reply.Bulk)popped).Bytes);
     }
 }

@@ -10,10 +10,11 @@ namespace Toystore.Node.Commands;
 internal static class ListPosition
 {
     /// <summary>
-    /// The length from which on a list gets new positions, in bytes. Inserting at one place again and again makes them longer.
+    /// The length from which on the items of a place get new positions, in bytes. Inserting at one place again and again makes them longer.
     /// </summary>
     public const int BytesMax = 256;
 
+    private const int CrowdedBytes = 32;
     private const ulong Middle = 1UL << 63;
     private const int NumberBytes = sizeof(ulong);
     private const int ChanceBytes = 6;
@@ -50,6 +51,38 @@ internal static class ListPosition
             }
 
             isBelowHigh |= most > least;
+        }
+    }
+
+    /// <summary>Gives short positions to the item at a rank, and to its neighbours that have long ones. All other items keep theirs.</summary>
+    public static void Spread(Keyspace keys, Collection list, int rank)
+    {
+        var (order, first, end) = (list.ByName, rank, rank + 1);
+        while (first > 0 && order[first - 1].Name.Length > CrowdedBytes)
+        {
+            first--;
+        }
+
+        while (end < list.Count && order[end].Name.Length > CrowdedBytes)
+        {
+            end++;
+        }
+
+        var (items, before, after) = (order.Range(first, end), Bound(first - 1), Bound(end));
+        items.ForEach(item => list.Remove(item.Name.Span));
+        Place(0, items.Count, before, after);
+
+        byte[] Bound(int at) => at >= 0 && at < list.Count ? order[at].Name.ToArray() : AtEnd(keys, list, isLeft: at < 0);
+
+        void Place(int from, int to, byte[] low, byte[] high)
+        {
+            if (from < to)
+            {
+                var (middle, position) = ((from + to) / 2, Between(keys, low, high));
+                list.Put(position, items[middle].Value.Span);
+                Place(from, middle, low, position);
+                Place(middle + 1, to, position, high);
+            }
         }
     }
 

@@ -32,6 +32,12 @@ internal static class NodeCommands
     /// </summary>
     public const string Settle = "toy.settle";
 
+    /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as a step.</summary>
+    public const string Take = "toy.take";
+
+    /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>
+    public const int ChannelBytesMax = 4096;
+
     public static IEnumerable<StoreCommand> All =>
         [
             .. (
@@ -43,6 +49,7 @@ internal static class NodeCommands
                         },
                         Reads(Await, 3, VersionOf),
                         Steps(Settle, 2, SettleHead),
+                        Steps(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),
                         WritesAnywhere(Copy, 5, CopyAsync) with
@@ -155,6 +162,11 @@ internal static class NodeCommands
     // The message leaves when the script has ended, so its receivers are not known.
     private static Reply Publish(Keyspace keys, Words request, bool isSharded)
     {
+        if (request[1].Length > ChannelBytesMax)
+        {
+            return Errors.LongChannel;
+        }
+
         keys.Publish(isSharded, request[1], request[2]);
         return Reply.Zero;
     }

@@ -117,20 +117,14 @@ internal static class SetCommands
         return Reply.Of(isThere);
     }
 
-    // The member is added before it is removed, so that a failure in between leaves it in both sets instead of none.
     private static async ValueTask<Reply> MoveAsync(ICommandRunner runner, Words request)
     {
-        var size = await runner.RunAsync(Words.Of("scard", request[1]));
-        if (size is Reply.Error || size == Reply.Zero)
-        {
-            return size;
-        }
-
-        var isThere = await runner.RunAsync(Words.Of("sismember", request[1], request[3]));
-        var added = await runner.RunAsync(isThere == Reply.One ? Words.Of("sadd", request[2], request[3]) : Words.Of("scard", request[2]));
-        return added is Reply.Error ? added
-            : isThere == Reply.One ? Errors.OfSeveral([added, await runner.RunAsync(Words.Of("srem", request[1], request[3]))]) ?? Reply.One
-            : isThere;
+        var taken = await ElementMoves.ProblemAsync(runner, "scard", request)
+            ?? await runner.RunAsync(Words.Of(NodeCommands.Take, request[1], request[3]));
+        return taken == Reply.One
+            ? await ElementMoves.GiveAsync(runner, Words.Of("sadd", request[2], request[3]), Words.Of("sadd", request[1], request[3]))
+                ?? taken
+            : taken;
     }
 
     private static IEnumerable<StoreCommand> Combining(string name, Combination combine) =>

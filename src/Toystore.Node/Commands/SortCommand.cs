@@ -11,9 +11,14 @@ internal static class SortCommand
 {
     public static IEnumerable<StoreCommand> All =>
         [
-            Reads("sort_ro", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: false))),
+            Reads("sort_ro", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: false))) with
+            {
+                ReadsAnyKey = true,
+            },
             Merges("sort", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: true))) with
             {
+                ReadsAnyKey = true,
+                OnlyReads = static request => TargetOf(request) is null,
                 FindKeys = static request => TargetOf(request) is { } target ? [1, target] : [1],
                 FindTarget = static request => TargetOf(request) ?? 1,
             },

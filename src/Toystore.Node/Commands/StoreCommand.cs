@@ -9,6 +9,12 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if the command may change keys.</summary>
     public bool IsWrite { get; init; }
 
+    /// <summary>The function that says whether a request of a command that may write only reads; null if none does.</summary>
+    public Func<Words, bool>? OnlyReads { get; init; }
+
+    /// <summary>True if a request may read keys that it does not name, so that it has to wait for all others of its connection.</summary>
+    public bool ReadsAnyKey { get; init; }
+
     /// <summary>
     /// The function that says whether a request is a step: what it writes depends on what it finds, as with a pop. A step needs strict
     /// quorums, and is refused on the smaller side of a partition. Other writes are done there, and merged afterwards.
@@ -98,6 +104,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
 
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
+
+    /// <summary>True if a request may change keys.</summary>
+    public bool Writes(Words request) => IsWrite && OnlyReads?.Invoke(request) != true;
 
     /// <summary>Returns the indexes of the keys in a request that has a valid number of words.</summary>
     public KeyPlaces KeysOf(Words request) =>

@@ -170,7 +170,8 @@ internal sealed class TimerWheel : IDisposable
     {
         _armedFor = tick;
         var wait = Math.Max(0, (tick * _ticksPerTick) - _time.GetTimestamp());
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling(wait * 1000.0 / _time.TimestampFrequency)), Timeout.InfiniteTimeSpan);
+        var milliseconds = Math.Min(Math.Ceiling(wait * 1000.0 / _time.TimestampFrequency), int.MaxValue); // no timer waits much longer
+        _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
 
     private void Link(WheelEntry entry)

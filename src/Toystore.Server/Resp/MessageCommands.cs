@@ -11,10 +11,7 @@ namespace Toystore.Server.Resp;
 /// <param name="publisher">Returns what publishes to all members; null while the node takes no requests.</param>
 internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publisher)
 {
-    private const int NameBytesMax = 4096; // matching a pattern takes time that grows with both lengths
     private static readonly byte[] Every = "*"u8.ToArray();
-
-    private static readonly Reply TooLong = new Reply.Error("ERR The name or pattern of a channel has at most 4096 bytes");
 
     private static readonly Reply NotReady = new Reply.Error(
         "CLUSTERDOWN The node is starting, and reaches no others yet. Nothing was sent."
@@ -47,20 +44,17 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
     public int CountOf(ChannelKind kind) => listeners.CountOf(kind);
 
     // Whoever gets a message may look at once for what the sender wrote before it.
-    private Command Publish(string name, ChannelKind kind) =>
-        new(name, 3, async (_, request) =>
-            publisher() is { } ready ? new Reply.Integer(await ready.PublishAsync(kind, request[1].ToArray(), request.Take(2))) : NotReady
-        )
-        {
-            FollowsWrites = true,
-        };
+    private Command Publish(string name, ChannelKind kind) => new(name, 3, async (_, request) => IsTooLong(request, 1, 2)
+                ? Errors.LongChannel
+            : publisher() is { } ready ? new Reply.Integer(await ready.PublishAsync(kind, request[1].ToArray(), request.Take(2)))
+            : NotReady) { FollowsWrites = true };
 
     private Command Listen(string name, ChannelKind kind) =>
         new(name, -2, (session, request) =>
         {
             if (IsTooLong(request, 1, request.Count))
             {
-                return new ValueTask<Reply>(TooLong);
+                return new ValueTask<Reply>(Errors.LongChannel);
             }
 
             session.Subscriptions ??= new Subscriptions(listeners, session);
@@ -103,7 +97,7 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
     {
         if (IsTooLong(request, 2, request.Count))
         {
-            return TooLong;
+            return Errors.LongChannel;
         }
 
         if (publisher() is not { } ready)
@@ -153,7 +147,7 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
     {
         for (var index = first; index < end; index++)
         {
-            if (request[index].Length > NameBytesMax)
+            if (request[index].Length > NodeCommands.ChannelBytesMax)
             {
                 return true;
             }

@@ -33,6 +33,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             KeyLast = store.KeyLast,
             KeyStep = store.KeyStep,
             IsQueued = true,
+            IsAlone = store.ReadsAnyKey,
         };
         if (store.RunAnywhereAsync is { } anywhere)
         {

@@ -38,20 +38,13 @@ internal static class ReplyWriter
             case Reply.NullArray:
                 to.Write(version == 3 ? "_\r\n"u8 : "*-1\r\n"u8);
                 break;
-            case Reply.Array(var items):
-                Items(to, '*', items.Count, items, version);
-                break;
-            case Reply.Map(var items):
-                Items(to, version == 3 ? '%' : '*', version == 3 ? items.Count / 2 : items.Count, items, version);
-                break;
-            case Reply.Set(var items):
-                Items(to, version == 3 ? '~' : '*', items.Count, items, version);
-                break;
-            case Reply.Pairs(var items) when version == 3:
-                Write(to, Reply.Of(items.Chunk(2).Select(Reply.Of)), version);
-                break;
-            case Reply.Pairs(var items):
-                Items(to, '*', items.Count, items, version);
+            case Reply.Array or Reply.Map or Reply.Set or Reply.Pairs or Reply.Either:
+                var items = WriteHead(to, reply, version);
+                for (var i = 0; i < items.Count; i++)
+                {
+                    Write(to, items[i], version);
+                }
+
                 break;
             case Reply.Double(var number) when version == 3:
                 Line(to, ',', Doubles.Text(number));
@@ -61,9 +54,6 @@ internal static class ReplyWriter
                 break;
             case Reply.Boolean(var isTrue):
                 to.Write(version == 3 ? (isTrue ? "#t\r\n"u8 : "#f\r\n"u8) : (isTrue ? ":1\r\n"u8 : ":0\r\n"u8));
-                break;
-            case Reply.Either(var inVersion2, var inVersion3):
-                Write(to, version == 3 ? inVersion3 : inVersion2, version);
                 break;
             case Reply.Verbatim(var text) when version == 3:
                 Text(to, text);
@@ -76,6 +66,30 @@ internal static class ReplyWriter
             default:
                 throw new InvalidOperationException($"No reply is called {reply.GetType()}.");
         }
+    }
+
+    /// <summary>True if a reply is made of others.</summary>
+    public static bool HasItems(Reply reply) => reply is Reply.Array or Reply.Map or Reply.Set or Reply.Pairs or Reply.Either;
+
+    /// <summary>Writes the header of a reply that <see cref="HasItems"/>, and returns the items that have to follow.</summary>
+    public static IReadOnlyList<Reply> WriteHead(IBufferWriter<byte> to, Reply reply, int version)
+    {
+        if (reply is Reply.Either(var inVersion2, var inVersion3))
+        {
+            return [version == 3 ? inVersion3 : inVersion2];
+        }
+
+        var (kind, items) = (reply, version) switch
+        {
+            (Reply.Array(var all), _) => ('*', all),
+            (Reply.Map(var all), _) => (version == 3 ? '%' : '*', all),
+            (Reply.Set(var all), _) => (version == 3 ? '~' : '*', all),
+            (Reply.Pairs(var all), 3) => ('*', (IReadOnlyList<Reply>)[.. all.Chunk(2).Select(Reply.Of)]),
+            (Reply.Pairs(var all), _) => ('*', all),
+            _ => throw new InvalidOperationException($"A {reply.GetType()} has no items."),
+        };
+        Head(to, kind, kind == '%' ? items.Count / 2 : items.Count);
+        return items;
     }
 
     /// <summary>
@@ -112,15 +126,6 @@ internal static class ReplyWriter
         to.Write("txt:"u8);
         to.Write(Encoding.UTF8.GetBytes(text));
         to.Write("\r\n"u8);
-    }
-
-    private static void Items(IBufferWriter<byte> to, char kind, int count, IReadOnlyList<Reply> items, int version)
-    {
-        Head(to, kind, count);
-        for (var i = 0; i < items.Count; i++)
-        {
-            Write(to, items[i], version);
-        }
     }
 
     private static void Head(IBufferWriter<byte> to, char kind, long number) =>

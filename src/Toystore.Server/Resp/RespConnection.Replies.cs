@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Tasks;
 
@@ -19,7 +20,7 @@ internal sealed partial class RespConnection
                 isOpen = (_first is null || await _first) && isOpen;
                 while (_pending.Reader.TryRead(out var pending))
                 {
-                    isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await SendAsync(subscriptions.TakeWaiting()));
+                    isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await SendAsync(subscriptions));
                     if (!pending.IsWake)
                     {
                         isOpen = await AnswerAsync(pending, isOpen) && isOpen;
@@ -48,9 +49,9 @@ internal sealed partial class RespConnection
     }
 
     // Messages come before replies to what the client sent after it had begun to listen.
-    private async ValueTask<bool> SendAsync(List<WaitingMessage> messages)
+    private async ValueTask<bool> SendAsync(Subscriptions subscriptions)
     {
-        var isOpen = true;
+        var (messages, isOpen) = (subscriptions.TakeWaiting(), true);
         for (var index = 0; isOpen && index < messages.Count; index++)
         {
             var (items, version) = messages[index];
@@ -67,7 +68,7 @@ internal sealed partial class RespConnection
             isOpen = isOpen && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
         }
 
-        messages.Clear();
+        subscriptions.NoteSent();
         return isOpen;
     }
 
@@ -209,7 +210,9 @@ internal sealed partial class RespConnection
     }
 
     private static bool IsLarge(Reply reply) =>
-        reply is Reply.Long || (reply is Reply.Bulk { Bytes.Length: var length } && !ValueRoom.IsSmall(length));
+        reply is Reply.Bulk { Bytes.Length: var length }
+            ? !ValueRoom.IsSmall(length)
+            : reply is Reply.Long || (ReplyWriter.HasItems(reply) && JobCodec.SizeBound(reply) > LongBytes);
 
     // Returns the reply that is next, and reserves memory for it while it is sent. If there is no room, the value is released, and read
     // again once there is, so that waiting replies hold no memory.
@@ -249,8 +252,25 @@ internal sealed partial class RespConnection
             return WriteAsync(bytes);
         }
 
+        if (!isSilent && IsLarge(reply))
+        {
+            return WriteAsync(ReplyWriter.WriteHead(pipe.Output, reply, session.Version));
+        }
+
         Write(reply, isSilent);
         return new(true);
+    }
+
+    // Writes the items of a large reply at the pace of the client. They are not copied, so they hold no room that others need.
+    private async ValueTask<bool> WriteAsync(IReadOnlyList<Reply> items)
+    {
+        var isOpen = true;
+        for (var index = 0; isOpen && index < items.Count; index++)
+        {
+            isOpen = await WriteAsync(items[index], isSilent: false) && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
+        }
+
+        return isOpen;
     }
 
     private void Write(Reply reply, bool isSilent)

@@ -108,7 +108,7 @@ internal sealed class RespSession(long id)
     /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Job.IsStrict"/>).</summary>
     public bool ReadsWatched(StoreCommand command, Words request)
     {
-        if (IsWatching && !command.IsWrite)
+        if (IsWatching && !command.Writes(request))
         {
             foreach (var index in command.KeysOf(request))
             {

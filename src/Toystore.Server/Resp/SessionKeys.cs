@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Tasks;
 
@@ -90,20 +91,18 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     public async ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves)
     {
         var (value, problem) = await GetAsync(from);
-        var isOneStep = problem == Errors.WrongType && Slot.Of(from) == Slot.Of(to);
-        var copied =
-            problem == Errors.WrongType
-                ? await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves && isOneStep ? 1 : 0))
-            : value is not { } there ? problem ?? Errors.NoSuchKey
-            : await CopyAsync(there, to, replaces);
-        if (!moves || isOneStep || copied != Reply.One)
+        if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
         {
-            return copied;
+            return await MoveCollectionAsync(from, to, replaces);
         }
 
-        return (value is null ? await DeleteAsync(from) : await SetAsync(from, null)) is Reply.Error(var failure)
-            ? new Reply.Error($"UNKNOWN The new key is written, and the old one may still be there: {failure}")
-            : copied;
+        if (problem == Errors.WrongType)
+        {
+            return await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+        }
+
+        var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
+        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
     }
 
     /// <inheritdoc/>
@@ -118,6 +117,44 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
 
     private static bool IsUnavailable(Reply? problem) =>
         problem is Reply.Error(var text) && text.StartsWith("CLUSTERDOWN", StringComparison.Ordinal);
+
+    private static Reply.Error HalfMoved(Reply.Error failure) =>
+        new($"UNKNOWN The new key is written, and the old one may still be there: {failure.Text}");
+
+    // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a
+    // write which has come between is not lost.
+    private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
+    {
+        var found = await owners.RunAsync(Words.Of(NodeCommands.Version, from));
+        if (found is not Reply.Integer(var version))
+        {
+            return found;
+        }
+
+        if (await owners.RunAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
+        {
+            return copied;
+        }
+
+        var delete = Words.Of("del", from).Kept();
+        var ended = await owners.RunAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
+        if (ended is Reply.NullArray)
+        {
+            ended = await owners.RunAsync(
+                new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true }
+            );
+            if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
+            {
+                return await owners.RunAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
+                    ? Errors.MaybeDone($"The new key may lack the last writes of the old one: {text}")
+                    : copied;
+            }
+        }
+
+        return ended is Reply.Error failure ? HalfMoved(failure) : copied;
+
+        WordList Copy(bool replaces) => Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, 0).Kept();
+    }
 
     private async ValueTask<Reply> CopyAsync(Value value, Key to, bool replaces)
     {

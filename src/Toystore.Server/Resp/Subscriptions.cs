@@ -41,8 +41,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     {
         name = name.ToArray();
         _names[(int)kind].TryAdd(Listeners.TextOf(name.Span), name);
-        Confirm(kind, "subscribe", new Reply.Bulk(name));
-        listeners.Add(kind, name, this);
+        listeners.Add(kind, name, this, () => Confirm(kind, "subscribe", new Reply.Bulk(name)));
     }
 
     /// <summary>Stops listening to a channel or a pattern, and confirms that to the client after the last of its messages.</summary>
@@ -75,15 +74,23 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         Add(words, MessageBytesMin + channel.Length + message.Length);
     }
 
-    /// <summary>Returns what waits to be sent. The list is valid until the next call.</summary>
+    /// <summary>Returns what waits to be sent. The list is valid until <see cref="NoteSent"/>, which has to follow.</summary>
     public List<WaitingMessage> TakeWaiting()
     {
         lock (_gate)
         {
-            _bytes -= _sendingBytes;
             (_waiting, _sending, _sendingBytes) = (_sending, _waiting, _bytes);
-            _waiting.Clear();
             return _sending;
+        }
+    }
+
+    /// <summary>Notes that the messages of <see cref="TakeWaiting"/> are sent, or given up.</summary>
+    public void NoteSent()
+    {
+        lock (_gate)
+        {
+            (_bytes, _sendingBytes) = (_bytes - _sendingBytes, 0);
+            _sending.Clear();
         }
     }
 

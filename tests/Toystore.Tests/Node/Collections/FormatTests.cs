@@ -64,6 +64,7 @@ public sealed class FormatTests
         var keys = new Keyspace(DateTimeOffset.UnixEpoch, new NodeRandom(new Random(1)), new KeyspaceLimits(1000, long.MaxValue));
         keys.Open(new OpenKey("l", default));
         keys.Run(Asking.WordsOf("rpush l first last"));
+        var pushed = keys.Find("l", KeyType.List)!.All.ToList();
         for (var item = 0; item < 3000; item++)
         {
             keys.Run(Asking.WordsOf($"linsert l after first {item}"));
@@ -74,6 +75,26 @@ public sealed class FormatTests
             Asking.Text(keys.Run(Asking.WordsOf("lrange l 0 -1")))
         );
         Assert.All(keys.Find("l", KeyType.List)!.All, item => Assert.InRange(item.Name.Length, 1, ListPosition.BytesMax));
+        Assert.All(pushed, item => Assert.Same(item, keys.Find("l", KeyType.List)!.Find(item.Name.Span)));
+    }
+
+    [Fact]
+    public void A_transaction_keeps_a_string_once_that_it_changes_again_and_again()
+    {
+        var keys = new Keyspace(
+            DateTimeOffset.UnixEpoch,
+            new NodeRandom(new Random(1)),
+            new KeyspaceLimits(1000, CollectionBytesMax: 5000)
+        );
+        keys.Open(new OpenKey("a", default));
+        keys.Open(new OpenKey("b", default));
+        Assert.DoesNotContain("OOM", Run(bit => $"setbit a {7000 + bit} 1"), StringComparison.Ordinal);
+        Assert.Contains("OOM", Run(bit => $"setbit {"ab"[bit % 2]} {7000 + bit} 1"), StringComparison.Ordinal);
+        keys.UndoTo(0);
+        Assert.Equal((0, Reply.Zero), (keys.ReplacedBytes, keys.Run(Asking.WordsOf("exists a b"))));
+
+        string Run(Func<int, string> request) =>
+            Asking.Text(keys.RunAll([.. Enumerable.Range(0, 50).Select(request).Select(Asking.WordsOf)]));
     }
 
     [Fact]

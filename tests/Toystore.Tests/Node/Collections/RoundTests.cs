@@ -182,6 +182,62 @@ public sealed class RoundTests
         );
 
     [Fact]
+    public void Nothing_is_popped_for_a_reply_that_does_not_pass_between_nodes() =>
+        TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var other = cluster.Nodes[1 - cluster.OwnersOf("{t}")[0]].Engine.Commands;
+            var item = new byte[15 << 20];
+            for (var count = 1; count <= 7; count++)
+            {
+                Assert.Equal(Reply.Of(count), await other.RunAsync(Words.Of("rpush", "{t}", item)));
+            }
+
+            Assert.Equal(JobCodec.TooLarge, await other.RunAsync(Words.Of("lpop", "{t}", 7)));
+            var first = other.RunAsync(Words.Of("llen", "{t}")); // the pops wait for it, and are one batch
+            var pops = await Task.WhenAll(Enumerable.Range(0, 7).Select(_ => other.RunAsync(Words.Of("lpop", "{t}")).AsTask()).ToList());
+            Assert.Equal(Reply.Of(7), await first);
+            Assert.All(pops, pop => Assert.IsType<Reply.Bulk>(pop));
+        });
+
+    [Fact]
+    public void Of_two_moves_of_a_member_to_other_slots_one_gets_it() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd a m");
+                var moves = await Task.WhenAll(cluster.AskAsync(0, "smove a b m"), cluster.AskAsync(1, "smove a c m"));
+                Assert.Equal(["0", "1"], moves.Order(StringComparer.Ordinal));
+                Assert.Equal(moves, (string[])[await cluster.AskAsync(2, "scard b"), await cluster.AskAsync(2, "scard c")]);
+            }
+        );
+
+    [Fact]
+    public void A_move_to_a_key_of_another_type_and_slot_leaves_its_source_alone() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.ExecAsync(0, "rpush a 1", "pexpireat a 4102444800000");
+                await cluster.AskAsync(0, "sadd b 1");
+                Assert.Equal("WRONGTYPE", await cluster.AskAsync(0, "lmove a b left left"));
+                Assert.Equal("4102444800000", await cluster.AskAsync(0, "pexpiretime a"));
+            }
+        );
+
+    [Theory]
+    [InlineData("sort {t}")]
+    [InlineData("bitfield {t}s get u8 0")]
+    [InlineData("georadius {t}g 0 0 1 km")]
+    public void A_command_that_could_write_and_only_reads_needs_the_quorum_of_a_read(string request) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "rpush {t} 1");
+                cluster.Part(owners[0]);
+                Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], request));
+            }
+        );
+
+    [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
         Run(
             async (cluster, owners) =>

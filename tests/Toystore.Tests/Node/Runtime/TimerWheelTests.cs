@@ -56,6 +56,14 @@ public sealed class TimerWheelTests
     }
 
     [Fact]
+    public void A_deadline_may_be_later_than_a_timer_of_the_system_can_wait()
+    {
+        using var wheel = new TimerWheel(TimeProvider.System);
+        wheel.Schedule(new Entry(new ManualTime()), Deadline.After(TimeSpan.FromDays(400), TimeProvider.System));
+        Assert.Equal(1, wheel.Count);
+    }
+
+    [Fact]
     public void Scheduling_again_moves_the_moment_either_way()
     {
         var time = new ManualTime();

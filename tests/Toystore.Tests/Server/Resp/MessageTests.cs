@@ -100,6 +100,27 @@ public sealed class MessageTests
     }
 
     [Fact]
+    public async Task A_message_that_was_read_does_not_count_as_unread()
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        await client.AskAsync("SUBSCRIBE news");
+        var message = new string('x', Subscriptions.BytesMax / 2);
+        for (var sent = 0; sent < 2; sent++)
+        {
+            Assert.Equal(":1", await other.AskAsync($"*3\r\n$7\r\nPUBLISH\r\n$4\r\nnews\r\n${message.Length}\r\n{message}"));
+            Assert.Equal(message.Length + "[message news ]".Length, (await client.ReplyAsync()).Length);
+        }
+    }
+
+    [Fact]
+    public async Task Nothing_is_published_to_a_channel_whose_name_is_too_long()
+    {
+        await using var client = _server.Connect();
+        Assert.Contains("4096", await client.AskAsync($"PUBLISH {new string('x', 4097)} hello"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_client_that_leaves_too_much_unread_is_disconnected_and_others_are_not()
     {
         await using var client = _server.Connect(unreadBytesMax: 1000);

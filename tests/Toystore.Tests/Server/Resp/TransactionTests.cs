@@ -54,6 +54,45 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal("+OK; :1; [0 $-1]; +OK; :0", await AskAsync(client, "WATCH n; STRLEN n; MGET n none; UNWATCH; STRLEN n"));
     }
 
+    [Fact]
+    public async Task A_rename_to_another_slot_loses_no_push_that_comes_meanwhile()
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        for (var round = 0; round < 50; round++)
+        {
+            await AskAsync(client, "DEL a b; RPUSH a 0");
+            await Task.WhenAll(client.AskAsync("RENAME a b"), AskAsync(other, "RPUSH a 1; PING; RPUSH a 2"));
+            var lengths = (await AskAsync(client, "LLEN a; LLEN b")).Split("; ");
+            Assert.Equal(3, lengths.Sum(static length => length[1] - '0'));
+        }
+    }
+
+    [Fact]
+    public async Task SORT_reads_the_keys_of_its_patterns_in_the_order_of_its_pipeline()
+    {
+        await using var client = _server.Connect();
+        await client.AskAsync("RPUSH ids 1");
+        for (var round = 0; round < 50; round++)
+        {
+            await client.SendAsync($"SET w_1 {round}\r\nSORT ids BY nosort GET w_*\r\nSET w_1 later\r\n");
+            Assert.Equal($"+OK [{round}] +OK", $"{await client.ReplyAsync()} {await client.ReplyAsync()} {await client.ReplyAsync()}");
+        }
+    }
+
+    [Fact]
+    public async Task A_large_array_is_written_at_the_pace_of_its_client()
+    {
+        await using var client = _server.Connect(unreadBytesMax: 1000);
+        await client.AskAsync($"SADD one {new string('x', 50_000)}");
+        await client.SendAsync("SRANDMEMBER one -100000\r\n"); // 5 GB, which no buffer holds
+        await client.ArrivalAsync();
+        await using var other = _server.Connect();
+        Assert.Equal(":1", await other.AskAsync("SCARD one"));
+        client.Leave();
+        await client.Served;
+    }
+
     [Theory]
     [InlineData("NOSUCH", "-EXECABORT")]
     [InlineData("GET", "-EXECABORT")]
