@@ -17,6 +17,9 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
 {
     private const byte Format = 1;
 
+    // A delete that notes shares has expired by every clock, so that it is hidden and swept as a tombstone is.
+    private static readonly DateTimeOffset LongAgo = DateTimeOffset.UnixEpoch.AddMilliseconds(1);
+
     /// <summary>The value that readers see; null for none. Shares are left out beside a value that is no number.</summary>
     public Value? Shown =>
         Shares.Any(static share => share.Count > share.TakenCount)
@@ -40,6 +43,20 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
         return last with { Shares = [.. shares.OrderBy(static share => share.Id)] };
     }
 
+    /// <summary>
+    /// Returns the value of <see cref="ValueKind.Counter"/> that has to be written in the place of a value, or of a delete (null), which
+    /// replaces a record: it notes the record's shares as taken, since a concurrent version may bring them again. Null if there are none.
+    /// </summary>
+    public static Value? Replacing(Container record, Value? value, HybridTime reading, UnixTime now) =>
+        record.Has(ValueKind.Counter) && Of(record, now).After(value, reading, record.Context.Floor) is { Shares.Count: > 0 } counter
+            ? value is null
+                ? counter.ToValue() with
+                {
+                    ExpiresAt = LongAgo,
+                }
+                : counter.ToValue()
+            : null;
+
     /// <summary>Returns this counter with a share added, or in the place of its earlier form.</summary>
     public MergingCounter With(CounterShare share) =>
         this with
@@ -48,10 +65,10 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
         };
 
     /// <summary>
-    /// Returns the counter after a step has made a value of <see cref="Shown"/>. A share is forgotten once the floor has passed its end and
-    /// the step that took it in: no version can come then that has more of it, or does not know that it is taken.
+    /// Returns the counter after a write has put a value, or none, in the place of <see cref="Shown"/>. A share is forgotten once the floor
+    /// has passed its end and the write that took it in: no version can come then that has more of it, or does not know that it is taken.
     /// </summary>
-    public MergingCounter After(Value value, HybridTime reading, HybridTime floor)
+    public MergingCounter After(Value? value, HybridTime reading, HybridTime floor)
     {
         var at = reading > At ? reading : At.Next;
         var kept = Shares.Select(share => share.AllTaken(at)).Where(share => share.TakenAt > floor || share.EndsAt > floor.Physical);
@@ -83,7 +100,10 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
     // A version that has expired has no value any more, and its shares have gone with that.
     private static MergingCounter Read(Sibling version, UnixTime now)
     {
-        var value = new Value(version.Value, version.ContentType, version.ExpiresAt?.ToDateTimeOffset());
+        var value = new Value(version.Value, version.ContentType, version.ExpiresAt?.ToDateTimeOffset())
+        {
+            ContentEncoding = version.ContentEncoding,
+        };
         var counter =
             version.Kind == ValueKind.Counter
                 ? Decode(value)

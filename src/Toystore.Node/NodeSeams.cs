@@ -67,6 +67,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
     public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
 
+    /// <summary>The time for which a node adds to one share of a counter that merges; a minute by default.</summary>
+    public TimeSpan ShareTime { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
 

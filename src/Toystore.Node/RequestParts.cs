@@ -31,6 +31,7 @@ internal sealed class RequestParts
         {
             Foreground = basis.Foreground,
             Random = basis.Random,
+            ShareTime = seams.ShareTime,
             IsInDoubt = isInDoubt,
         };
         Coordinator = new Coordinator(Coordination);

@@ -30,6 +30,9 @@ internal sealed record CoordinationParts(
     /// <summary>The source of random numbers.</summary>
     public required NodeRandom Random { get; init; }
 
+    /// <summary>The time for which this node adds to one share of a counter that merges.</summary>
+    public required TimeSpan ShareTime { get; init; }
+
     /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 

@@ -7,12 +7,11 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Adds to counters whose owners cannot be reached for a step (<see cref="ConflictPolicy.Counters"/>).</summary>
+/// <summary>Resets counters, and adds to those whose owners cannot be reached for a step (<see cref="ConflictPolicy.Counters"/>).</summary>
 internal sealed partial class Coordinator
 {
     private const int OpenSharesMax = 100_000;
     private const decimal ShareMax = 1e24M; // so that no number of shares overflows
-    private static readonly TimeSpan ShareTime = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<Key, CounterShare> _openShares = []; // as this node has last written them; guards itself
 
@@ -57,40 +56,73 @@ internal sealed partial class Coordinator
             ? (await parts.Replica.ReadAsync(key, CancellationToken.None)).Container
             : await parts.HintStore.ReadAsync(key, CancellationToken.None);
 
-    // Returns the write of a step's value, which keeps the shares that it has taken in for as long as they may come again.
-    private ClientWrite StepOver(Container current, Value? value, bool isLastWrite, UnixTime now)
-    {
-        var write = new ClientWrite(value, current.Context, isLastWrite, null, default) { MadeOf = current.Context };
-        return
-            value is { } made
-            && current.Has(ValueKind.Counter)
-            && MergingCounter.Of(current, now).After(made, parts.Replica.Clock, current.Context.Floor) is { Shares.Count: > 0 } counter
+    // Returns a write that replaces a record, in the form that keeps the record's shares for as long as they may come again.
+    private ClientWrite KeepingShares(ClientWrite write, Container current, DateTimeOffset now) =>
+        MergingCounter.Replacing(current, write.Value, parts.Replica.Clock, UnixTime.From(now)) is { } counter
             ? write with
             {
-                Value = counter.ToValue(),
+                Value = counter,
                 Kind = ValueKind.Counter,
             }
             : write;
+
+    // A last write of a counter replaces only what it has read, because it has to note every share that it takes away.
+    private async ValueTask<WriteOutcome?> ResetAsync(CoordinatedWrite request, VersionVector seen)
+    {
+        var reading = await GatherAsync(request, Math.Min(AskedBefore(request.Quorums, request.Options.W), request.Quorums.Copies));
+        if (await IsOvertakenAsync(reading.Newer, request.Deadline))
+        {
+            return null;
+        }
+
+        if (reading.Container is not { } current)
+        {
+            return Refused(LocalWrite.Refused(CopyRefusal.TooLate), default);
+        }
+
+        // A write that is sent again gets a new dot if another one outdoes it.
+        var id = request.Options.RequestId;
+        var above = id is not null && current.LastWrite is { } last && last.RequestId != id ? last.Dot.Time : default;
+        var plain = new ClientWrite(request.Value, seen.Join(current.Context), IsLastWrite: false, id, above);
+        var write = KeepingShares(plain, current, parts.Time.GetUtcNow());
+        request = request with { MayBeOutdone = reading.IsPartial };
+        var outcome = await SpreadAsync(request, write);
+        return outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
+            ? await SpreadAsync(request, write with { IsLastWrite = true })
+            : outcome;
     }
 
-    private async ValueTask<WriteOutcome?> CountAsync(CoordinatedWrite request, Update update)
+    // Returns what this node has of a counter, and what others show of it in a part of the time; no container if its own disk is too slow.
+    // The reading is partial unless as many owners as needed have answered.
+    private async ValueTask<QuorumReading> GatherAsync(CoordinatedWrite request, int needed)
     {
         var (cluster, key, third) = (request.Cluster, request.Key, Deadline.After(request.Deadline.Remaining(parts.Time) / 3, parts.Time));
-        var reading = await _reader.ReadAsync(cluster, key, request.Quorums.Reads, sloppy: true, third, CancellationToken.None);
+        var reading = await _reader.ReadAsync(cluster, key, needed, request.Sloppy, third, CancellationToken.None);
+        var isPartial = reading.Container is null || reading.StandIns > 0;
         if (reading.Container is null && !cluster.Owns(request.Slot))
         {
-            // The count that one owner has makes a better reply than none.
+            // The count that one owner has is better than none.
             var soon = Deadline.After(request.Deadline.Remaining(parts.Time) / 3, parts.Time);
             reading = await _reader.ReadAsync(cluster, key, 1, sloppy: false, soon, CancellationToken.None);
         }
 
         var own = ReadOwnAsync(cluster, key);
-        if (!await Alarm.EndsBeforeAsync(own, request.Deadline, parts.Wheel))
+        var isInTime = await Alarm.EndsBeforeAsync(own, request.Deadline, parts.Wheel);
+        return reading with
+        {
+            Container = isInTime ? (await own).Merge(reading.Container ?? Container.Empty) : null,
+            IsPartial = isPartial,
+        };
+    }
+
+    private async ValueTask<WriteOutcome?> CountAsync(CoordinatedWrite request, Update update)
+    {
+        if ((await GatherAsync(request, request.Quorums.Reads)).Container is not { } current)
         {
             return Refused(LocalWrite.Refused(CopyRefusal.TooLate), default);
         }
 
-        var (current, now) = ((await own).Merge(reading.Container ?? Container.Empty), parts.Time.GetUtcNow());
+        var now = parts.Time.GetUtcNow();
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
             return new WriteOutcome.Invalid(Presentation.HoldsCollection);
@@ -104,7 +136,7 @@ internal sealed partial class Coordinator
             return CannotAdd(result is null ? problem : NotDoneReason.OutOfRange);
         }
 
-        var share = NextShare(key, counter, amount, now);
+        var share = NextShare(request.Key, counter, amount, now);
         var write = new ClientWrite(counter.With(share).ToValue(), current.Context, IsLastWrite: false, null, default)
         {
             Kind = ValueKind.Counter,
@@ -125,7 +157,7 @@ internal sealed partial class Coordinator
             var goesOn = _openShares.TryGetValue(key, out var open) && open.EndsAt > UnixTime.From(now) && Math.Abs(open.Total) < ShareMax;
             var last = counter.Shares.FirstOrDefault(
                 share => goesOn && (share.Id, share.Count) == (open.Id, open.Count),
-                new CounterShare(parts.Random.Next(), UnixTime.From(now + ShareTime), 0, 0)
+                new CounterShare(parts.Random.Next(), UnixTime.From(now + parts.ShareTime), 0, 0)
             );
             if (_openShares.Count >= OpenSharesMax)
             {

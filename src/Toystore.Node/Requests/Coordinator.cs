@@ -135,6 +135,11 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             return await ReplaceAsync(request, seen);
         }
 
+        if (isLastWrite && cluster.Topology.Policies.For(key) == ConflictPolicy.Counters)
+        {
+            return await ResetAsync(request, seen);
+        }
+
         if (value is null && options.Context is null && !isLastWrite)
         {
             var asked = Math.Clamp(needed.Most, quorums.Reads, quorums.Copies);
@@ -326,13 +331,11 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         // The retry of a write that is there already must replace no more than the first try did: versions that have come beside it since
         // passed no check.
         var replaced = seen.Join(isRetry ? since : current.Context);
-        return await SpreadAsync(
-            strict,
-            new ClientWrite(request.Value, replaced, request.IsLastWrite, request.Options.RequestId, default)
-            {
-                MadeOf = isRetry ? null : current.Context,
-            }
-        );
+        var write = new ClientWrite(request.Value, replaced, request.IsLastWrite, request.Options.RequestId, default)
+        {
+            MadeOf = isRetry ? null : current.Context,
+        };
+        return await SpreadAsync(strict, KeepingShares(write, current, now));
     }
 
     private async ValueTask<WriteOutcome?> UpdateAsync(
@@ -387,7 +390,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             };
         }
 
-        var outcome = await SpreadAsync(request with { Value = value }, StepOver(current, value, request.IsLastWrite, UnixTime.From(now)));
+        var write = new ClientWrite(value, current.Context, request.IsLastWrite, null, default) { MadeOf = current.Context };
+        var outcome = await SpreadAsync(request with { Value = value }, KeepingShares(write, current, now));
         return outcome is WriteOutcome.Done done ? done with { Update = result } : outcome;
     }
 

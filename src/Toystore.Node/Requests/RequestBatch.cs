@@ -103,8 +103,15 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return Leave(false);
         }
 
+        // The write of a counter has to read its shares first.
+        var policy = _cluster!.Topology.Policies.For(key);
+        if (policy == ConflictPolicy.Counters)
+        {
+            return Leave(false);
+        }
+
         key = Key.From(key.Span.ToArray());
-        if (!_cluster!.Owns(slot))
+        if (!_cluster.Owns(slot))
         {
             return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt)) || Leave(false);
         }
@@ -122,7 +129,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return Leave(false);
         }
 
-        var replaces = _cluster.Topology.PolicyFor(key) == ConflictPolicy.Replace;
+        var replaces = policy == ConflictPolicy.Replace;
         var asked = isOnlyCopy ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {

@@ -50,6 +50,46 @@ public sealed class MergingCounterTests
             Assert.Equal("2", await cluster.ReadAsync(0, Hits));
         });
 
+    [Theory]
+    [InlineData("DEL", "1")]
+    [InlineData("GETDEL", "1")]
+    [InlineData("SET", "51")]
+    [InlineData("SET XX", "51")]
+    public void A_share_that_a_reset_has_taken_away_does_not_come_back_with_the_other_side(string reset, string wanted) =>
+        TestCluster.Run(Five, async cluster =>
+        {
+            var (larger, smaller) = await PartAsync(cluster, hasOwner: true);
+            await AddAsync(cluster, smaller[0], 3);
+            await HealAsync(cluster, "3");
+            await PartAsync(cluster, hasOwner: true);
+            var (store, fifty) = (cluster[larger], TestCluster.Value("50"));
+            Assert.IsType<WriteOutcome.Done>(
+                reset switch
+                {
+                    "DEL" => await store.DeleteAsync(Hits),
+                    "GETDEL" => await store.UpdateAsync(Hits, new Update.Swap(null)),
+                    "SET" => await store.PutAsync(Hits, fifty),
+                    _ => await store.PutAsync(Hits, fifty, new WriteOptions { Precondition = new Precondition.Present() }),
+                }
+            );
+            Assert.Equal("4", await AddAsync(cluster, smaller[0], 1));
+            await HealAsync(cluster, wanted);
+        });
+
+    [Fact]
+    public void A_deleted_counter_with_shares_is_not_listed_and_leaves_no_record() => TestCluster.Run(Five, async cluster =>
+        {
+            var (larger, smaller) = await PartAsync(cluster, hasOwner: true);
+            await AddAsync(cluster, smaller[0], 3);
+            await HealAsync(cluster, "3");
+            Assert.IsType<WriteOutcome.Done>(await cluster[larger].DeleteAsync(Hits));
+            Assert.IsType<ReadOutcome.NotFound>(await cluster[larger].GetAsync(Hits));
+            Assert.Empty(Assert.IsType<ListOutcome.Page>(await cluster[larger].ListAsync()).Keys);
+            await cluster.PassAsync(600_000);
+            var read = await cluster.Nodes[larger].Store.Kept.GetAsync(Toystore.Storage.StoreKey.Data(Hits), CancellationToken.None);
+            Assert.True(read.Bytes.IsEmpty);
+        });
+
     [Fact]
     public void A_share_that_goes_on_after_a_step_has_taken_it_in_counts_once() => TestCluster.Run(Five, async cluster =>
         {
