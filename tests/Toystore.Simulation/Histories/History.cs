@@ -31,6 +31,7 @@ internal sealed class History
         };
         Expectations = new Expectations(this, Ledger, Clocks);
         Commands = new CommandHistory(cluster, this);
+        Counters = new CounterHistory(cluster, this);
     }
 
     /// <summary>Who hears of everything.</summary>
@@ -47,6 +48,9 @@ internal sealed class History
 
     /// <summary>What was asked of collections.</summary>
     public CommandHistory Commands { get; }
+
+    /// <summary>What was asked of counters that merge.</summary>
+    public CounterHistory Counters { get; }
 
     /// <summary>All keys that were written or read.</summary>
     public IReadOnlyCollection<KeyHistory> Keys => _keys.Values;

@@ -39,6 +39,9 @@ internal interface IClusterUnderTest
     /// <summary>What clients do to collections; null if there are none.</summary>
     CollectionPlan? Collections => null;
 
+    /// <summary>What clients do to counters that merge; null if there are none.</summary>
+    CounterPlan? Counters => null;
+
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }
 

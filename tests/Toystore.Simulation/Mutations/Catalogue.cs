@@ -26,6 +26,7 @@ internal static class Catalogue
             ReplaceMutations.All,
             BatchMutations.All,
             CollectionMutations.All,
+            CounterMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

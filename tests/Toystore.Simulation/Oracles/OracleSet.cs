@@ -54,6 +54,7 @@ internal sealed class OracleSet
             new ElementsAddWins(cluster, commands, items),
             new BatchesWhole(cluster, commands, items),
             new NothingLeft(cluster, History, commands),
+            new CountersMerge(cluster, History, History.Counters),
             new Membership(cluster),
             new RolledBackDisks(cluster),
             new Refilled(cluster, History),
@@ -76,6 +77,7 @@ internal sealed class OracleSet
     {
         History.Ledger.Written(node, batch, synced);
         History.Commands.Written(node, batch);
+        History.Counters.Written(node, batch);
         Levels.Written(node, batch);
         _decrees.Written(node, batch);
     }

@@ -32,7 +32,7 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
 
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
-        if (history.Commands.Has(stored.Key))
+        if (history.Commands.Has(stored.Key) || history.Counters.Find(stored.Key) is not null)
         {
             return;
         }

@@ -56,7 +56,20 @@ internal sealed class Workload
                 History.Commands,
                 _cluster.For(string.Create(CultureInfo.InvariantCulture, $"client {client}"))
             ));
-        return Task.WhenAll(_clients.Select(client => client.RunAsync()).Concat(ofCollections.Select(client => client.RunAsync(Until))));
+        var ofCounters = Enumerable
+            .Range(Plan.Clients, _cluster.Counters?.Clients ?? 0)
+            .Select(client => new CounterClient(
+                client,
+                _cluster,
+                History.Counters,
+                _cluster.For(string.Create(CultureInfo.InvariantCulture, $"client {client}"))
+            ));
+        return Task.WhenAll(
+            _clients
+                .Select(client => client.RunAsync())
+                .Concat(ofCollections.Select(client => client.RunAsync(Until)))
+                .Concat(ofCounters.Select(client => client.RunAsync(Until)))
+        );
     }
 
     /// <summary>A name that no other write has, and a request id to go with it.</summary>

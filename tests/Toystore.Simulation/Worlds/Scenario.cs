@@ -23,7 +23,14 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         get
         {
             var history = world.Oracles.History;
-            var commands = history.Commands.Commands.ToLookup(static command => (IsRead: command.Kind == CommandKind.Read, command.Told));
+            var commands = history
+                .Commands.Commands.Select(static command => (IsRead: command.Kind == CommandKind.Read, command.Told))
+                .Concat(
+                    history
+                        .Counters.All.SelectMany(static counter => counter.Requests)
+                        .Select(static request => (IsRead: request.Kind == CountKind.Read, request.Told))
+                )
+                .ToLookup(static each => each);
             return new RunFigures(
                 history.Writes.Done + commands[(false, Told.Done)].Count(),
                 history.Writes.NotDone + commands[(false, Told.NotDone)].Count(),

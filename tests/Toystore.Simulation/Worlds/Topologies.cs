@@ -13,15 +13,19 @@ internal static class Topologies
     /// <summary>How long a node rests between two rounds of verifying its disk.</summary>
     public static readonly TimeSpan ScrubPause = TimeSpan.FromSeconds(60);
 
-    private static readonly ConcurrentDictionary<(int Members, int Zones, int N, int R, int W, bool Replaces), NodeSetup> Made = new();
+    private static readonly ConcurrentDictionary<
+        (int Members, int Zones, int N, int R, int W, bool Replaces, bool Counts),
+        NodeSetup
+    > Made = new();
 
     private static readonly ConcurrentDictionary<
-        (int Members, int Zones, int N, int R, int W, bool Replaces, int Joiner),
+        (int Members, int Zones, int N, int R, int W, bool Replaces, bool Counts, int Joiner),
         NodeSetup
     > MadeJoiners = new();
 
     /// <summary>A cluster of this shape, as its first node is set up.</summary>
-    public static NodeSetup Of(Shape shape) => Made.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces), key =>
+    public static NodeSetup Of(Shape shape) =>
+        Made.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null), key =>
         {
             var setup = OptionsReader.Read(OptionsOf(shape), out var problems)
                 ?? throw new InvalidOperationException(string.Join(" ", problems));
@@ -30,13 +34,16 @@ internal static class Topologies
 
     /// <summary>How a node is set up that joins it, and was told where the founders are.</summary>
     public static NodeSetup JoinerOf(Shape shape, int index) =>
-        MadeJoiners.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, index), _ =>
-        {
-            var options = OptionsOf(shape);
-            (options.NodeId, options.Joins) = (IdOf(index), true);
-            options.Members.Add(MemberOf(index, shape.Zones));
-            return OptionsReader.Read(options, out var problems) ?? throw new InvalidOperationException(string.Join(" ", problems));
-        });
+        MadeJoiners.GetOrAdd(
+            (shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null, index),
+            _ =>
+            {
+                var options = OptionsOf(shape);
+                (options.NodeId, options.Joins) = (IdOf(index), true);
+                options.Members.Add(MemberOf(index, shape.Zones));
+                return OptionsReader.Read(options, out var problems) ?? throw new InvalidOperationException(string.Join(" ", problems));
+            }
+        );
 
     /// <summary>How the nodes of such a cluster are set up.</summary>
     public static ToystoreOptions OptionsOf(Shape shape)
@@ -59,6 +66,11 @@ internal static class Topologies
         if (shape.Replaces)
         {
             options.Policies.Add(new PolicyOptions { Policy = "replace" });
+        }
+
+        if (shape.Counters is not null)
+        {
+            options.Policies.Add(new PolicyOptions { Prefix = CounterPlan.Prefix, Policy = "counters" });
         }
 
         for (var i = 0; i < shape.Members; i++)

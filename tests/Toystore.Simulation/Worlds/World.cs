@@ -144,6 +144,8 @@ internal sealed class World : IClusterUnderTest
 
     public CollectionPlan? Collections => Shape.Collections;
 
+    public CounterPlan? Counters => Shape.Counters;
+
     public WriteDurability Durability => Shape.Durability;
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;

@@ -232,4 +232,7 @@ public sealed class SeedTests
 
     [Fact]
     public void An_element_that_the_first_owners_disk_refused_does_not_show_after_its_removal() => Assert.Null(Replay.Failure(15_000_012));
+
+    [Fact]
+    public void A_share_that_a_set_has_taken_away_does_not_come_back() => Assert.Null(Replay.Failure(17_000_041));
 }
