@@ -170,6 +170,11 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached)
     {
         Changed.Add((key.Key, cached));
+        if (kind == ValueKind.Bytes && MergingCounter.Replacing(key.Record, value, HybridTime.At(now), now) is { } counter)
+        {
+            (value, kind) = (counter, ValueKind.Counter);
+        }
+
         if (value is not null || !key.Record.Siblings.IsEmpty)
         {
             var write = new ClientWrite(value, key.Record.Context, IsLastWrite: false, RequestId: null, Above: default)

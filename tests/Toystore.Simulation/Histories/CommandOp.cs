@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Core.Versions;
 using Toystore.Node.Commands;
 
 namespace Toystore.Simulation.Histories;

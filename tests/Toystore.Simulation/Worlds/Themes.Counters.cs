@@ -98,7 +98,7 @@ internal static partial class Themes
             (CountKind.Set, chance.Pick([1, 5]), 0.5),
             (CountKind.Delete, chance.Pick([1, 5]), 0.5),
             (CountKind.Expire, 2, 0.25),
-            (CountKind.AddInTransaction, 5, 0),
+            (CountKind.AddInTransaction, 5, 0.25),
         ];
         return [.. all.Where(each => chance.Hits(each.Share)).Select(static each => (each.Kind, each.Weight))];
     }
