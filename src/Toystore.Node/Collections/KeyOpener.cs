@@ -154,7 +154,7 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>The collection of that head.</summary>
     public CachedCollection? Cached { get; init; }
 
-    /// <summary>The stored element, or none, for each name in that collection that the round has changed; null if it has changed none.</summary>
+    /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }
 }
 

@@ -1,9 +1,9 @@
 namespace Toystore.Node.Commands;
 
-/// <summary>Moves an element between collections of different slots, in steps. It is taken first, so that no two clients move the same.</summary>
+/// <summary>Moves an element to a collection of another slot, in steps. It is taken first, so that only one client moves it.</summary>
 internal static class ElementMoves
 {
-    /// <summary>Gives an element that was taken to its target, or back to its source. Returns the error; null if the target has it.</summary>
+    /// <summary>Gives a taken element to its target, or back to its source. Returns the error; null if the target has it.</summary>
     public static async ValueTask<Reply?> GiveAsync(ICommandRunner runner, Words toTarget, Words back)
     {
         if (await runner.RunAsync(toTarget) is not Reply.Error(var problem) refused)

@@ -54,7 +54,7 @@ internal static class ListPosition
         }
     }
 
-    /// <summary>Gives short positions to the item at a rank, and to its neighbours that have long ones. All other items keep theirs.</summary>
+    /// <summary>Gives short positions to the item at a rank, and to its neighbours with long ones. All others keep theirs.</summary>
     public static void Spread(Keyspace keys, Collection list, int rank)
     {
         var (order, first, end) = (list.ByName, rank, rank + 1);

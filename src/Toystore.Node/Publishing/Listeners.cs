@@ -28,7 +28,7 @@ internal sealed class Listeners
     }
 
     /// <summary>Adds a listener to a channel or a pattern. Does nothing if it is there already.</summary>
-    /// <remarks><paramref name="added"/> runs before the listener gets a message, and it misses none that is published afterwards.</remarks>
+    /// <remarks><paramref name="added"/> runs before the listener gets a message, and it misses none from then on.</remarks>
     public void Add(ChannelKind kind, ReadOnlyMemory<byte> name, IListener listener, Action? added = null)
     {
         lock (_gate)

@@ -74,8 +74,8 @@ internal static class WriteMutations
             "Two conditional writes of a key may both check before either writes.",
             new Edit(
                 Locks,
-                "        var waiter = new Waiter();\n",
-                "        if (IsPlanted)\n        {\n            return true;\n        }\n\n        var waiter = new Waiter();\n"
+                "        Waiter waiter;\n",
+                "        if (IsPlanted)\n        {\n            return true;\n        }\n\n        Waiter waiter;\n"
             ),
             new Edit(
                 Locks,

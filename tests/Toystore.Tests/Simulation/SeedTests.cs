@@ -231,6 +231,9 @@ public sealed class SeedTests
     public void A_collection_is_loaded_through_links_that_take_few_calls() => Assert.Null(Replay.Failure(15_011_450));
 
     [Fact]
+    public void A_collection_that_falls_back_to_a_read_only_disk_is_not_taken_for_whole() => Assert.Null(Replay.Failure(15_000_949));
+
+    [Fact]
     public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390));
 
     [Fact]

@@ -102,10 +102,11 @@ public sealed class MessageTests
     [Fact]
     public async Task A_message_that_was_read_does_not_count_as_unread()
     {
-        await using var client = _server.Connect();
-        await using var other = _server.Connect();
+        var server = new RespServer(valueBytesMax: Subscriptions.BytesMax);
+        await using var client = server.Connect();
+        await using var other = server.Connect();
         await client.AskAsync("SUBSCRIBE news");
-        var message = new string('x', Subscriptions.BytesMax / 2);
+        var message = new string('x', (Subscriptions.BytesMax / 2) - 100);
         for (var sent = 0; sent < 2; sent++)
         {
             Assert.Equal(":1", await other.AskAsync($"*3\r\n$7\r\nPUBLISH\r\n$4\r\nnews\r\n${message.Length}\r\n{message}"));

@@ -95,10 +95,10 @@ internal sealed class RespClient : IAsyncDisposable
         return $"[{string.Join(' ', items)}]";
     }
 
-    /// <summary>Closes the connection, and returns when the server has let go of it.</summary>
     /// <summary>Closes the connection as a socket does, which the server notices without reading.</summary>
     public void Leave() => _connection.Abort();
 
+    /// <summary>Closes the connection, and returns when the server has let go of it.</summary>
     public async ValueTask DisposeAsync()
     {
         await _requests.Writer.CompleteAsync();

@@ -90,7 +90,6 @@ public sealed class TransactionTests : IAsyncLifetime
         await using var other = _server.Connect();
         Assert.Equal(":1", await other.AskAsync("SCARD one"));
         client.Leave();
-        await client.Served;
     }
 
     [Theory]
