@@ -75,13 +75,13 @@ internal sealed class ValueRoom(long bytesMax, TimeProvider time)
         }
 
         var taking = TakeAsync(bytes, options?.Timeout is { } whole ? time.Left(whole, began) / 2 : null, cancellationToken);
-        if (taking.IsCompletedSuccessfully)
+        outcome = taking.IsCompleted ? outcome : null;
+        var place = await taking;
+        if (place.IsThere && outcome is not null)
         {
-            return (outcome, await taking);
+            return (outcome, place);
         }
 
-        outcome = null;
-        var place = await taking;
         try
         {
             var rest = (options ?? new ReadOptions()) with

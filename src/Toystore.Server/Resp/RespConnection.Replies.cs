@@ -224,13 +224,18 @@ internal sealed partial class RespConnection
         }
 
         var taking = rooms.Reads.TakeAsync(length);
-        if (taking.IsCompletedSuccessfully || !CanRepeat(command))
+        if (!CanRepeat(command))
         {
             return (reply, await taking); // the result of a write cannot be read again, so it is sent without room, too
         }
 
-        reply = Reply.Later.Instance;
+        reply = taking.IsCompleted ? reply : Reply.Later.Instance;
         var place = await taking;
+        if (place.IsThere && reply is not Reply.Later)
+        {
+            return (reply, place);
+        }
+
         request!.HasReplyRoom = place.IsThere;
         var later = place.IsThere
             ? await ReplyOfAsync(Run(command!, request))
