@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Caching;
@@ -68,6 +69,14 @@ public sealed class CachingTests : RealProcessTests
         await using var second = Application(cluster);
         var (one, other) = (first.GetRequiredService<HybridCache>(), second.GetRequiredService<HybridCache>());
         Assert.All(await ReadAllAsync(one), (value, i) => Assert.Equal($"made {i}", value));
+
+        // HybridCache stores what it has made after it has answered, and that write could come after those below.
+        var shared = first.GetRequiredService<IDistributedCache>();
+        await Patience.UntilAsync(
+            "the cluster has all that was made",
+            async () => !(await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => shared.GetAsync($"k{i}", Cancel)))).Contains(null),
+            Cancel
+        );
         Assert.All(await ReadAllAsync(other), (value, i) => Assert.Equal($"made {i}", value));
 
         for (var i = 0; i < Keys; i += 2)

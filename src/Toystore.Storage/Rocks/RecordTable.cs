@@ -238,17 +238,25 @@ internal sealed unsafe class RecordTable(long bytesMax)
     }
 
     /// <summary>
-    /// Shows a visitor the unsaved records of the next slots, each slot whole, until it has seen <paramref name="enough"/> of them. Returns
-    /// the slot after these. <see cref="EndSaving"/> has to follow, before any saved change is written here.
+    /// Shows a visitor the unsaved records of the next slots, until it has seen <paramref name="enough"/> of them; each slot whole, unless
+    /// it <paramref name="mayCut"/> one. Returns the slot to go on with. <see cref="EndSaving"/> has to follow, before any saved change is
+    /// written here.
     /// </summary>
-    public int BeginSaving(int slot, int last, int enough, RecordVisitor visitor)
+    public int BeginSaving(int slot, int last, int enough, bool mayCut, RecordVisitor visitor)
     {
         lock (_lock)
         {
             for (; slot <= last && _saving.Count < enough; slot++)
             {
-                for (var entry = _slots[slot].Unsaved; entry is not null; entry = entry->NextUnsaved)
+                ref var state = ref _slots[slot];
+                for (; state.Unsaved is not null; state.Unsaved = state.Unsaved->NextUnsaved)
                 {
+                    if (mayCut && _saving.Count == enough)
+                    {
+                        return slot;
+                    }
+
+                    var entry = state.Unsaved;
                     RecordEntry.Prefetch(entry->NextUnsaved);
                     entry->IsListed = false;
                     entry->IsBeingSaved = true;
@@ -258,8 +266,6 @@ internal sealed unsafe class RecordTable(long bytesMax)
                         visitor(new StorePlace(StoreArea.Data, new Slot((ushort)slot)), entry->Key, entry->Record);
                     }
                 }
-
-                _slots[slot].Unsaved = null;
             }
 
             return slot;

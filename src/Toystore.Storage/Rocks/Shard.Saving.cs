@@ -76,7 +76,7 @@ internal sealed unsafe partial class Shard
 
             try
             {
-                Save(SlotRange.All);
+                Save(mayCut: true, SlotRange.All);
                 copy(_db);
             }
             finally
@@ -86,36 +86,39 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    // The first pass lets writes in between. The second one has little left to do.
+    // The first pass lets writes in between. The second one has little left to do, and takes each slot at one moment, so that
+    // the snapshot has all of a batch or nothing.
     private nint CreateSnapshot(ReadOnlySpan<SlotRange> slots)
     {
-        Save(slots);
+        Save(mayCut: true, slots);
         lock (_saving)
         {
-            Save(slots);
+            Save(mayCut: false, slots);
             return Native.rocksdb_create_snapshot(_db);
         }
     }
 
-    private void Save(params ReadOnlySpan<SlotRange> slots)
+    private void Save(bool mayCut, params ReadOnlySpan<SlotRange> slots)
     {
         foreach (var range in slots)
         {
-            if (!TrySave(range))
+            if (!TrySave(range, mayCut))
             {
                 throw new StoreException(Trouble!.Sentence);
             }
         }
     }
 
-    private bool TrySave(SlotRange slots)
+    // Writes wait for each piece, so a slot with many records is cut. If they come faster than they are saved, the rest is one piece.
+    private bool TrySave(SlotRange slots, bool mayCut = true)
     {
+        var cuts = mayCut ? 2 * Records.UnsavedBytes / RecordEntry.CostOf(SavedAtOnce, 0) : 0;
         for (var slot = slots.First; slot <= slots.Last && Records.UnsavedBytes > 0; )
         {
             bool fails;
             lock (_saving)
             {
-                slot = Records.BeginSaving(slot, slots.Last, SavedAtOnce, AddSaved);
+                slot = Records.BeginSaving(slot, slots.Last, SavedAtOnce, mayCut: cuts-- > 0, AddSaved);
                 fails = Fails(WriteToDatabase(_saved));
                 Records.EndSaving(areSaved: !fails);
                 Empty(ref _saved);

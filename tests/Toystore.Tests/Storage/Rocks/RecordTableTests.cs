@@ -145,10 +145,32 @@ public sealed class RecordTableTests : IDisposable
         Assert.False(table.TryRead(StoreKey.Data("k"), [], out _, out _));
     }
 
+    [Theory]
+    [InlineData(true, new[] { 100, 100, 50 })]
+    [InlineData(false, new[] { 250 })]
+    public void A_slot_with_many_records_is_saved_in_pieces_where_that_is_allowed(bool mayCut, int[] pieces)
+    {
+        for (var i = 0; i < 250; i++)
+        {
+            Write($"{{hot}}{i}", "one", isSaved: false);
+        }
+
+        var found = new List<int>();
+        for (var slot = 0; _table.UnsavedBytes > 0; _table.EndSaving(areSaved: true))
+        {
+            found.Add(0);
+            slot = _table.BeginSaving(slot, Slot.Count - 1, 100, mayCut, (in _, _, _) => found[^1]++);
+        }
+
+        Assert.Equal(pieces, found);
+    }
+
     private List<string> Save(Action? meanwhile = null, bool succeeds = true)
     {
         var saved = new List<string>();
-        _table.BeginSaving(0, Slot.Count - 1, int.MaxValue, (in _, _, record) => saved.Add(Encoding.ASCII.GetString(record)));
+        _table.BeginSaving(0, Slot.Count - 1, int.MaxValue, mayCut: false, (in _, _, record) =>
+            saved.Add(Encoding.ASCII.GetString(record))
+        );
         meanwhile?.Invoke();
         _table.EndSaving(succeeds);
         return saved;
