@@ -97,7 +97,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         if (collection is { Count: > 0 })
         {
-            // It is in the cache before it is stored, so that it hears of an element that has to get another dot.
+            // The new collection enters the cache before it is stored, so that it misses no element that arrives meanwhile.
             var created = new CachedCollection(key.Key, [random.Next()], collection, since) { IsLoaded = true, WholeUnder = 0 };
             cache.Add(created);
             foreach (var element in collection.All)

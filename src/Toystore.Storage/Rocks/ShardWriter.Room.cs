@@ -1,6 +1,6 @@
 namespace Toystore.Storage.Rocks;
 
-// What the writer does when the disk is nearly full, and after it has refused writes.
+// Refuses writes while the disk is nearly full, and reopens a shard whose disk takes writes again.
 internal sealed partial class ShardWriter
 {
     private void RefuseWithoutRoom()
