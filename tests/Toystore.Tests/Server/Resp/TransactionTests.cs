@@ -72,6 +72,7 @@ public sealed class TransactionTests : IAsyncLifetime
     public async Task SORT_reads_the_keys_of_its_patterns_in_the_order_of_its_pipeline()
     {
         await using var client = _server.Connect();
+        Assert.True(_server.Commands.Find("sort"u8)!.IsAlone); // a store in memory is too quick to show the race below each time
         await client.AskAsync("RPUSH ids 1");
         for (var round = 0; round < 50; round++)
         {
