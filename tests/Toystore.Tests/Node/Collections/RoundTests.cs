@@ -105,6 +105,9 @@ public sealed class RoundTests
             async (cluster, owners) =>
             {
                 await MissAsync(cluster, owners);
+                cluster.Link(owners[1], owners[0]).Rule = cluster.Link(owners[2], owners[0]).Rule = static _ => Passage.Refuse; // no hints
+                cluster.Link(owners[0], owners[1]).Rule = cluster.Link(owners[0], owners[2]).Rule = static request =>
+                    request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver; // and no exchanges
                 cluster.Nodes[owners[1]].Store.Naming = cluster.Nodes[owners[2]].Store.Naming = () => cluster.PassAsync(3000);
                 Assert.Equal("2", await cluster.AskAsync(owners[0], "scard {t}"));
             }
