@@ -27,6 +27,9 @@ internal abstract record Sent
 /// </summary>
 internal sealed class NodeSender : IDisposable
 {
+    // The first TLS handshake of a process loads libraries and certificates, which takes a busy machine more than a second.
+    private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
+
     private readonly ToystoreHttpOptions _options;
     private readonly NodeTurns _turns;
     private readonly HttpMessageInvoker _http;
@@ -48,12 +51,8 @@ internal sealed class NodeSender : IDisposable
                 UseCookies = false,
                 UseProxy = false,
                 AutomaticDecompression = DecompressionMethods.None,
-                ConnectTimeout = options.ConnectTimeout,
-                ConnectCallback = async (context, cancellationToken) =>
-                    new NetworkStream(
-                        await HappyEyeballs.ConnectAsync(context.DnsEndPoint, lookUp, options.TimeProvider, cancellationToken),
-                        ownsSocket: true
-                    ),
+                ConnectTimeout = options.ConnectTimeout + HandshakeMax,
+                ConnectCallback = (context, cancellationToken) => ConnectAsync(context.DnsEndPoint, lookUp, cancellationToken),
                 PooledConnectionIdleTimeout = options.IdleTimeout,
                 MaxConnectionsPerServer = options.ConnectionsPerNodeMax,
             }
@@ -115,7 +114,7 @@ internal sealed class NodeSender : IDisposable
             catch (OperationCanceledException)
             {
                 _turns.Avoid(uri);
-                refusals.Add($"{uri} (no connection within {_options.ConnectTimeout.TotalSeconds:0.###} s)");
+                refusals.Add($"{uri} (no TLS handshake within {HandshakeMax.TotalSeconds:0} s)");
             }
             catch (HttpRequestException e) when (NeverConnected(e))
             {
@@ -148,6 +147,24 @@ internal sealed class NodeSender : IDisposable
             is HttpRequestError.ConnectionError
                 or HttpRequestError.NameResolutionError
                 or HttpRequestError.SecureConnectionError;
+
+    private async ValueTask<Stream> ConnectAsync(
+        DnsEndPoint node,
+        Func<string, CancellationToken, Task<IPAddress[]>>? lookUp,
+        CancellationToken cancellationToken
+    )
+    {
+        using var limit = new CancellationTokenSource(_options.ConnectTimeout, TimeProvider.System);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        try
+        {
+            return new NetworkStream(await HappyEyeballs.ConnectAsync(node, lookUp, _options.TimeProvider, linked.Token), ownsSocket: true);
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            throw new TimeoutException($"no connection within {_options.ConnectTimeout.TotalSeconds:0.###} s");
+        }
+    }
 
     private async Task<byte[]> ReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {

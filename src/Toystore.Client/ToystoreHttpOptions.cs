@@ -33,7 +33,9 @@ public sealed record ToystoreHttpOptions
     /// <summary>The extra time to wait for the cluster's answer, beyond the time limit that a call names. 1 s by default.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The time limit for a connection to a node, after which the next node is tried. 1 s by default.</summary>
+    /// <summary>
+    /// The time limit for a node to accept a connection, after which the next node is tried. 1 s by default. A TLS handshake has 10 s more.
+    /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The time for which calls do not begin at a node that accepted no connection, or broke one. 2 s by default.</summary>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Toystore.Client;
 using Toystore.Tests.Abstractions.Sockets;
 
@@ -27,5 +28,39 @@ public sealed class NodeSenderTests
             TestContext.Current.CancellationToken
         );
         Assert.Equal(HttpStatusCode.OK, Assert.IsType<Sent.Answered>(sent).Answer.Status);
+    }
+
+    [Fact]
+    public async Task A_node_that_accepts_no_connection_is_given_up_after_the_connect_timeout()
+    {
+        await using var node = await ScriptedNode.StartAsync(200);
+        using var silent = new SilentAddress(IPAddress.Parse("127.0.0.6"), node.Address.Port);
+        var sent = await SendAsync(new UriBuilder(node.Address) { Host = "127.0.0.6" }.Uri);
+        Assert.Contains("(no connection within 0.5 s)", Assert.IsType<Sent.Nowhere>(sent).Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_tls_handshake_may_take_longer_than_the_connect_timeout()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var sending = SendAsync(new Uri($"https://{listener.LocalEndpoint}"));
+        using var accepted = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            sending.WaitAsync(TimeSpan.FromSeconds(1), TimeProvider.System, TestContext.Current.CancellationToken)
+        );
+        accepted.Close();
+        Assert.IsType<Sent.Nowhere>(await sending);
+    }
+
+    private static async Task<Sent> SendAsync(Uri node)
+    {
+        using var sender = new NodeSender(new ToystoreHttpOptions { Nodes = [node], ConnectTimeout = TimeSpan.FromSeconds(0.5) });
+        return await sender.SendAsync(
+            uri => new HttpRequestMessage(HttpMethod.Get, uri),
+            repeatable: true,
+            Patience,
+            TestContext.Current.CancellationToken
+        );
     }
 }
