@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
@@ -103,7 +104,31 @@ internal sealed class RecordMender(
         if (store.Level >= ClusterLevel.OfCollections)
         {
             await SearchAsync(slot, ElementKeys.PrefixOfSlot(slot));
-            await SearchOwnElementsAsync(slot);
+        }
+    }
+
+    /// <summary>
+    /// Looks for damaged records in slots of which a part cannot be read, among all names that this node has. The other owners no longer
+    /// list a key that they have swept.
+    /// </summary>
+    public async Task SearchOwnAsync(SlotSet slots)
+    {
+        try
+        {
+            var from = Array.Empty<byte>();
+            while (await store.NamesAsync(default, from, KeysOfAPage, _stopping.Token) is { Count: > 0 } names)
+            {
+                foreach (var name in names.Where(name => slots.Contains(Slot.Of(name))))
+                {
+                    await LookAtAsync(name);
+                }
+
+                from = [.. names[^1].Span, 0];
+            }
+        }
+        catch (StoreException)
+        {
+            // the next scrub tries again
         }
     }
 
@@ -165,28 +190,6 @@ internal sealed class RecordMender(
 
                 after = covered.Key;
             }
-        }
-    }
-
-    // The other owners no longer list an element that they have swept, and no client ever reads its record.
-    private async Task SearchOwnElementsAsync(Slot slot)
-    {
-        try
-        {
-            var (prefix, from) = (ElementKeys.PrefixOfSlot(slot), Array.Empty<byte>());
-            while (await store.NamesAsync(prefix, from, KeysOfAPage, _stopping.Token) is { Count: > 0 } names)
-            {
-                foreach (var name in names)
-                {
-                    await LookAtAsync(name);
-                }
-
-                from = [.. names[^1].Span, 0];
-            }
-        }
-        catch (StoreException)
-        {
-            // the next scrub tries again
         }
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
@@ -90,7 +91,7 @@ internal sealed class Scrubber(
     {
         // A page covers many slots. One unreadable slot must not keep the others from being verified, so after a failure some slots are
         // read one by one.
-        Key? last = null;
+        var (last, unreadable) = (default(Key?), default(SlotSet));
         for (var (slot, alone) = (0, 0); slot < Slot.Count; )
         {
             Volatile.Write(ref _slot, slot);
@@ -117,6 +118,7 @@ internal sealed class Scrubber(
             {
                 Log.NotScrubbed(logger, first, problem.Message);
                 await mender.SearchAsync(first);
+                (unreadable ??= new()).Add(first);
                 (slot, last) = (slot + 1, null);
                 continue;
             }
@@ -135,6 +137,11 @@ internal sealed class Scrubber(
                 : (Slot.Count, null);
             alone = page.Complete && alone > 0 ? alone - 1 : alone;
             await SpendAsync(page);
+        }
+
+        if (unreadable is not null)
+        {
+            await mender.SearchOwnAsync(unreadable);
         }
     }
 
