@@ -12,8 +12,8 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Writes several records of one slot together. Each owner takes all of them or none. Where that does not make W, they go on one by one, as
-/// single writes do: with new dots, to stand-ins, to the owners of a newer topology.
+/// Writes several records of one slot together. Each owner takes all of them or none. If some owner has them, but fewer than W do, they go
+/// on one by one, as single writes do: with new dots, to stand-ins, to the owners of a newer topology.
 /// </summary>
 internal sealed partial class Coordinator
 {
@@ -67,10 +67,28 @@ internal sealed partial class Coordinator
 
         // Half of the time is left for the records one by one.
         var answers = Send(request, batch, local);
-        return await answers.AreEnoughAsync(Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time), parts.Wheel)
-            ? new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability)
-            : await SpreadEachAsync(request, batch, local, answers.SoFar());
+        if (await answers.AreEnoughAsync(Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time), parts.Wheel))
+        {
+            return new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability);
+        }
+
+        // A disk that is nearly full takes some single records and refuses others. Exchanges bring the rest only if an owner has them all.
+        var own = local[0].Stored.AsTask();
+        var stored = await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) ? await own : StoreWrite.Failed;
+        var replies = answers.SoFar();
+        return stored == StoreWrite.Done || Array.Exists(replies, static reply => reply is PeerReply.Stored)
+                ? await SpreadEachAsync(request, batch, local, replies)
+            : stored != StoreWrite.Failed && Array.TrueForAll(replies, HasRefused)
+                ? Refused(LocalWrite.Refused(CopyRefusal.NotWritable, stored), stored)
+            : new WriteOutcome.Unknown(
+                needed.Most,
+                0,
+                "The disk of its first owner has not taken it, and no other owner is known to have."
+            );
     }
+
+    private static bool HasRefused(PeerReply? reply) =>
+        reply is PeerReply.Refused { Reason: not StoreWrite.Failed } or PeerReply.Unreachable or PeerReply.Overloaded;
 
     private async ValueTask<LocalWrite[]> WriteHereAsync(CoordinatedWrite request, RecordBatch batch)
     {

@@ -9,7 +9,8 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Once the floors have risen, nothing stays on any disk of what no longer shows: no head of a collection that was deleted, emptied or
-/// has expired, no element of it, and no tombstone. Only a value that a later one of the same field hides may stay.
+/// has expired, no element of it, and no tombstone. Only a value that a later one of the same field hides may stay, and a
+/// string that a later delete has not seen: readers of concurrent values are shown it.
 /// </summary>
 internal sealed class NothingLeft(IClusterUnderTest cluster, History history, CommandHistory commands) : IOracle
 {
@@ -44,7 +45,7 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
                 var held = history.Ledger.Bare(node, record).Container;
                 var shows =
                     record == last.Key
-                        ? last.Told != Told.Done || last.Shown.Count > 0
+                        ? last.Told != Told.Done || last.Shown.Count > 0 || held.Has(ValueKind.Bytes)
                         : held
                             .Siblings.ToArray()
                             .Any(version =>

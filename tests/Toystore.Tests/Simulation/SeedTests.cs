@@ -240,5 +240,15 @@ public sealed class SeedTests
     public void An_element_that_the_first_owners_disk_refused_does_not_show_after_its_removal() => Assert.Null(Replay.Failure(15_000_012));
 
     [Fact]
+    public void A_move_that_full_disks_refuse_is_not_stored_in_part() => Assert.Null(Replay.Failure(15_003_362));
+
+    [Fact]
+    public void A_string_may_stay_beside_a_delete_that_has_not_seen_it() => Assert.Null(Replay.Failure(15_003_439));
+
+    [Fact]
+    public void A_tombstone_in_an_unreadable_block_is_mended_after_the_other_owners_have_swept_it() =>
+        Assert.Null(Replay.Failure(15_007_283));
+
+    [Fact]
     public void A_share_that_a_set_has_taken_away_does_not_come_back() => Assert.Null(Replay.Failure(17_000_041));
 }
