@@ -59,13 +59,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
     private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)
     {
-        for (byte[]? from = []; from is not null && cluster.Owns(Slot.Of(cached.Key)); )
+        if (cluster.Owns(Slot.Of(cached.Key)))
         {
-            (var keys, from) = await local.KeysAsync(cached.Records.Prefix, from);
-            foreach (var held in await local.ReadAsync(keys, wantsValues: true))
+            await local.ReadPagesAsync(cached.Key, page =>
             {
-                cached.Take(held.Key, held.Container);
-            }
+                page.ForEach(held => cached.Take(held.Key, held.Container));
+                return default;
+            });
         }
 
         cached.IsLoaded = true;

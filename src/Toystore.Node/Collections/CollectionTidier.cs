@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Commands;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -174,17 +175,7 @@ internal sealed class CollectionTidier(
         var (floor, wanted) = (head.Context.Floor, default(HybridTime?));
         try
         {
-            for (byte[]? from = []; from is not null; await PauseAsync())
-            {
-                (var records, from) = await local.KeysAsync(ElementKeys.PrefixOf(key), from);
-                foreach (var held in await local.ReadAsync(records, wantsValues: true))
-                {
-                    if (held.Container.Siblings.ToArray().Any(IsOrphan) && !await IsPurgedAsync(held.Key, held.Container))
-                    {
-                        wanted = Later(wanted ?? floor, ListedIn(held.Container));
-                    }
-                }
-            }
+            await local.ReadPagesAsync(key, PurgePageAsync);
         }
         catch (StoreException)
         {
@@ -192,6 +183,19 @@ internal sealed class CollectionTidier(
         }
 
         return wanted;
+
+        async ValueTask PurgePageAsync(List<HeldKey> page)
+        {
+            foreach (var held in page)
+            {
+                if (held.Container.Siblings.ToArray().Any(IsOrphan) && !await IsPurgedAsync(held.Key, held.Container))
+                {
+                    wanted = Later(wanted ?? floor, ListedIn(held.Container));
+                }
+            }
+
+            await PauseAsync();
+        }
 
         bool IsOrphan(Sibling version) => ElementRecords.GenerationOf(version) is { } generation && !shown.Contains(generation);
 

@@ -7,10 +7,12 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>Reads this node's records of a collection's elements, in the order of their keys.</summary>
+/// <summary>Reads this node's records of a collection's elements.</summary>
 internal sealed class LocalElements(IStore store, Replica replica)
 {
     private const int PageRecords = 2048;
+    private const int PageBytes = 4 << 20;
+    private const int ScannedForLookup = 32; // a scan passes about so many records in the time of one lookup
 
     /// <summary>
     /// Returns the next keys of records that begin with a prefix, from a key on, and the key from which to go on; null at the end.
@@ -24,36 +26,24 @@ internal sealed class LocalElements(IStore store, Replica replica)
     }
 
     /// <summary>
-    /// Reads the records of some keys that have an element, or may have one. Values lack their bytes unless they are wanted.
+    /// Reads the records of a collection that have an element, or may have one, page by page and in no particular order. A record may come
+    /// twice. A collection that is a large part of its slot is read by a scan, any other by a lookup for each name.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
-    public async ValueTask<List<HeldKey>> ReadAsync(IReadOnlyList<Key> keys, bool wantsValues)
+    public async Task ReadPagesAsync(Key collection, Func<List<HeldKey>, ValueTask> take)
     {
-        var (found, others) = (new List<HeldKey>(), new List<Key>());
-        await store.ShowKeysAsync(keys, See, CancellationToken.None);
-        foreach (var key in others)
+        var (prefix, slot) = (ElementKeys.PrefixOf(collection), Slot.Of(collection));
+        var (keys, next) = await KeysAsync(prefix, default);
+        if (next is not null && await IsMuchOfSlotAsync(prefix, next, slot) && await TryScanAsync(prefix, slot, take))
         {
-            var held = await replica.ReadRecordAsync(key, CancellationToken.None);
-            found.Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
+            return;
         }
 
-        return found;
-
-        // Large and damaged records are read one by one afterwards.
-        void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
+        await take(await ReadAsync(keys, wantsValues: true));
+        while (next is not null)
         {
-            var key = StoreKey.Data(Key.From(name.ToArray()));
-            var isRead = wantsValues
-                ? RecordFormat.TryDecode(key, bytes.ToArray(), out var container, out var flags)
-                : RecordFormat.TryDecodeWithoutValues(key, bytes, out container, out flags);
-            if (!isRead || flags != RecordFlags.None)
-            {
-                others.Add(key.Key);
-            }
-            else if (container.Has(ValueKind.Element))
-            {
-                found.Add(new HeldKey(key.Key, container, Unknowing: false));
-            }
+            (keys, next) = await KeysAsync(prefix, next);
+            await take(await ReadAsync(keys, wantsValues: true));
         }
     }
 
@@ -81,6 +71,91 @@ internal sealed class LocalElements(IStore store, Replica replica)
         catch (StoreException problem)
         {
             return new PeerReply.Failed(problem.Message);
+        }
+    }
+
+    // `from`: the name after the first page.
+    private async ValueTask<bool> IsMuchOfSlotAsync(byte[] prefix, byte[] from, Slot slot)
+    {
+        for (var names = PageRecords; names < store.Trees.KeysOf(slot) / ScannedForLookup; names += PageRecords)
+        {
+            if (await KeysAsync(prefix, from) is not (_, { } next))
+            {
+                return false;
+            }
+
+            from = next;
+        }
+
+        return true;
+    }
+
+    // Returns false if a block is damaged. It ends a scan, while a lookup says which records are lost with it.
+    private async ValueTask<bool> TryScanAsync(byte[] prefix, Slot slot, Func<List<HeldKey>, ValueTask> take)
+    {
+        var place = new StorePlace(StoreArea.Data, slot);
+        try
+        {
+            for (var after = default(Key?); ; )
+            {
+                var page = new Page(prefix, wantsValues: true);
+                after = (await store.ShowAsync(place, after, place, PageRecords, PageBytes, page.See, CancellationToken.None))?.Key;
+                await take(await page.CompleteAsync(replica));
+                if (after is null)
+                {
+                    return true;
+                }
+            }
+        }
+        catch (StoreException)
+        {
+            return false;
+        }
+    }
+
+    private async ValueTask<List<HeldKey>> ReadAsync(IReadOnlyList<Key> keys, bool wantsValues)
+    {
+        var page = new Page([], wantsValues);
+        await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
+        return await page.CompleteAsync(replica);
+    }
+
+    // Collects the shown records that begin with a prefix and have an element, or may have one.
+    private sealed class Page(byte[] prefix, bool wantsValues)
+    {
+        private readonly List<HeldKey> _found = [];
+        private readonly List<Key> _unread = []; // large or damaged
+
+        public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
+        {
+            if (!name.StartsWith(prefix))
+            {
+                return;
+            }
+
+            var key = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
+            var isRead = wantsValues
+                ? RecordFormat.TryDecode(key, bytes.ToArray(), out var container, out var flags)
+                : RecordFormat.TryDecodeWithoutValues(key, bytes, out container, out flags);
+            if (!isRead || flags != RecordFlags.None)
+            {
+                _unread.Add(key.Key);
+            }
+            else if (container.Has(ValueKind.Element))
+            {
+                _found.Add(new HeldKey(key.Key, container, Unknowing: false));
+            }
+        }
+
+        public async ValueTask<List<HeldKey>> CompleteAsync(Replica replica)
+        {
+            foreach (var key in _unread)
+            {
+                var held = await replica.ReadRecordAsync(key, CancellationToken.None);
+                _found.Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
+            }
+
+            return _found;
         }
     }
 }

@@ -90,14 +90,20 @@ internal sealed partial class Replica(
     /// <paramref name="isKnown"/>: says, once an element can be read, whether nobody has to be told of it
     /// (<see cref="CollectionChanged"/>).
     /// </summary>
-    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, Predicate<Key>? isKnown) =>
-        ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), writes, durability, trace =>
+    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, Predicate<Key>? isKnown)
+    {
+        Store.Prefetch(keys);
+        return ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), writes, durability, trace =>
             isKnown?.Invoke(trace.OfCollection) == true ? trace with { OfCollection = default } : trace
         );
+    }
 
     /// <summary>Merges containers of different keys in one slot, all or none. Returns the result of each, or only a refusal.</summary>
-    public ValueTask<LocalWrite[]> MergeTogetherAsync(Key[] keys, Arrived[] arrived, Durability durability) =>
-        ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), arrived, durability, static trace => trace);
+    public ValueTask<LocalWrite[]> MergeTogetherAsync(Key[] keys, Arrived[] arrived, Durability durability)
+    {
+        Store.Prefetch(keys);
+        return ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), arrived, durability, static trace => trace);
+    }
 
     /// <inheritdoc/>
     /// <remarks>

@@ -254,6 +254,30 @@ public sealed class RoundTests
             }
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_large_collection_is_loaded_by_a_scan_of_its_slot_unless_a_block_is_damaged(bool isDamaged) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} b {Members(7000)}");
+                await cluster.AskAsync(0, "sadd {t}other x y");
+                await cluster.StopAsync(owners[0]);
+                await cluster.StartAsync(owners[0]);
+                await cluster.PassAsync(10);
+                var (store, listings) = (cluster.Nodes[owners[0]].Store, 0);
+                store.Naming = () => Task.FromResult(listings++);
+                if (isDamaged)
+                {
+                    store.SpoilBlockOf(Added.Key);
+                }
+
+                Assert.Equal("7001", await cluster.AskAsync(owners[0], "scard {t}"));
+                Assert.Equal(isDamaged, listings > 1);
+            }
+        );
+
     [Fact]
     public void A_write_that_no_disk_takes_leaves_nothing_in_memory_either() =>
         Run(
