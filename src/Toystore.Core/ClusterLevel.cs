@@ -29,8 +29,11 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// </summary>
     public const int OfCollections = 4;
 
+    /// <summary>The level from which on the topology may have users, and secrets on a disk may be wrapped under a key.</summary>
+    public const int OfAccess = 5;
+
     /// <summary>The newest level that this release knows.</summary>
-    public const int Newest = 4;
+    public const int Newest = 5;
 
     /// <summary>The level of a cluster that was never raised, as all clusters of older releases.</summary>
     public static readonly ClusterLevel Unraised = new(First, 0);
@@ -51,6 +54,7 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfReplacing => "Keys can have the policy `replace`: writing twice leaves the later value.",
             OfCollections =>
                 "Redis clients get hashes, sets, sorted sets, lists, streams, transactions and scripts. Keys can have the policy `counters`.",
+            OfAccess => "The cluster can have users, each with rights of their own. Nodes with `--disk-key` wrap the secrets on their disks.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }
