@@ -8,12 +8,14 @@ using Toystore.Client;
 namespace Toystore.Cli;
 
 /// <summary>
-/// The credentials that the verbs show to nodes, and the authority whose certificates they trust. Tokens are read from the environment
+/// The credentials that the verbs show to nodes, and the authority whose certificates they trust. Tokens and secrets are read from the environment
 /// alone, because every user of the machine can read a command line.
 /// </summary>
 internal sealed class ClientAccess(Func<string, string?> environment)
 {
     private const string AuthorityVariable = "TOYSTORE_CA";
+    private const string UserVariable = "TOYSTORE_USER";
+    private const string SecretVariable = "TOYSTORE_SECRET";
     private const string CertificateVariable = "TOYSTORE_CLIENT_CERTIFICATE";
 
     private readonly Option<string?> _authority = new("--ca")
@@ -45,9 +47,15 @@ internal sealed class ClientAccess(Func<string, string?> environment)
         var certificate = parsed.GetValue(_certificate) ?? NotEmpty(environment(CertificateVariable));
         var tls = authority is null && certificate is null ? null : Tls(authority, certificate);
         var token = new EnvironmentSettings(environment).Find(SettingNames.Token) is [var first, ..] ? first : null;
+        var (user, secret) = (NotEmpty(environment(UserVariable)), NotEmpty(environment(SecretVariable)));
+        if (user is null && secret is not null)
+        {
+            throw new UsageException($"{SecretVariable} is set, and {UserVariable} is not: say whose secret it is.");
+        }
+
         try
         {
-            return options with { Token = token?.Text, Tls = tls };
+            return options with { Token = token?.Text, User = user, Secret = secret, Tls = tls };
         }
         catch (ArgumentException problem)
         {

@@ -73,6 +73,8 @@ internal static class ToystoreCommandLine
                     RepairCommand.Create(shared, terminal),
                     DrainCommand.Create(shared, terminal),
                     KeysCommand.Create(shared, terminal),
+                    UserCommand.Create(shared, terminal),
+                    AuditCommand.Create(shared, terminal),
                     TopologyCommand.Create(shared, terminal),
                     ClusterCommand.Create(shared, terminal),
                     ImportCommand.Create(shared, terminal),

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Text;
 using Toystore.Sockets;
 
 namespace Toystore.Client;
@@ -42,7 +43,10 @@ internal sealed class NodeSender : IDisposable
     {
         _options = options;
         _turns = new NodeTurns(options.Nodes, options.AvoidFor, options.TimeProvider);
-        _authorization = options.Token is { } token ? new AuthenticationHeaderValue("Bearer", token) : null;
+        _authorization =
+            options is { User: not null } or { Secret: not null } ? Basic(options.Secret)
+            : options.Token is { } token ? new AuthenticationHeaderValue("Bearer", token)
+            : null;
         _http = new HttpMessageInvoker(
             new SocketsHttpHandler
             {
@@ -83,7 +87,12 @@ internal sealed class NodeSender : IDisposable
             try
             {
                 using var request = make(uri);
-                request.Headers.Authorization = _authorization;
+                request.Headers.Authorization = _options.CurrentSecret is { } secret ? Basic(secret()) : _authorization;
+                if (_options.Agent is { } agent)
+                {
+                    request.Headers.UserAgent.ParseAdd(agent);
+                }
+
                 using var response = await _http.SendAsync(request, linked.Token);
                 var answer = new Answer(
                     response.StatusCode,
@@ -147,6 +156,9 @@ internal sealed class NodeSender : IDisposable
             is HttpRequestError.ConnectionError
                 or HttpRequestError.NameResolutionError
                 or HttpRequestError.SecureConnectionError;
+
+    private AuthenticationHeaderValue Basic(string? secret) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_options.User}:{secret}")));
 
     private async ValueTask<Stream> ConnectAsync(
         DnsEndPoint node,

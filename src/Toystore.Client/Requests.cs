@@ -14,6 +14,10 @@ internal static class Requests
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
 
+    /// <summary>Returns a path with a query of the parameters that have a value.</summary>
+    public static string Target(string path, params (string Name, object? Value)[] query) =>
+        $"{path}?{string.Join('&', query.Where(static each => each.Value is not null).Select(static each => $"{each.Name}={Uri.EscapeDataString(Convert.ToString(each.Value, CultureInfo.InvariantCulture)!)}"))}";
+
     /// <summary>
     /// Returns the target of a key below <paramref name="root"/>. A key with a zero byte goes into the query, since the server's platform
     /// refuses <c>%00</c> in a path.

@@ -18,6 +18,7 @@ public sealed class ToystoreHttpClient
         IClusterKeys,
         IClusterTopology,
         IClusterChanges,
+        IClusterAccess,
         INodeDrain,
         IDisposable
 {
@@ -244,6 +245,54 @@ public sealed class ToystoreHttpClient
         AskAsync("/v1/cluster/moves", Wire.Default.MovesReport, cancellationToken);
 
     /// <inheritdoc/>
+    /// <exception cref="ClusterUnreachableException">No node answered, or this client lacks the right.</exception>
+    public ValueTask<UsersReport> UsersAsync(CancellationToken cancellationToken = default) =>
+        AskAsync("/v1/access/users", Wire.Default.UsersReport, cancellationToken);
+
+    /// <inheritdoc/>
+    /// <exception cref="ClusterUnreachableException">No node answered, and the changes may have been made; or this client lacks the
+    /// right.</exception>
+    public async ValueTask<UserChangeReport> ChangeUsersAsync(UserOrder order, CancellationToken cancellationToken = default)
+    {
+        // Sent once: a second node would find the user there, and its caller would never be shown the secret that it has.
+        var body = JsonSerializer.SerializeToUtf8Bytes(order, Wire.Default.UserOrder);
+        var sent = await _sender.SendAsync(
+            node => RequestOf(node, "/v1/access/users", body, null),
+            repeatable: false,
+            _options.ListTimeout,
+            cancellationToken
+        );
+        return sent is Sent.Answered { Answer: { Problem.Name: "users-unchanged" } answer }
+            ? new UserChangeReport(false, answer.Detail, [])
+            : Read(sent, Wire.Default.UserChangeReport);
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="ClusterUnreachableException">No node answered, or this client lacks the right.</exception>
+    public ValueTask<RightReport> MayAsync(string user, string right, string? key = null, CancellationToken cancellationToken = default) =>
+        AskAsync(
+            Requests.Target("/v1/access/may", ("user", user), ("right", right), ("key", key)),
+            Wire.Default.RightReport,
+            cancellationToken
+        );
+
+    /// <inheritdoc/>
+    /// <exception cref="ClusterUnreachableException">No node answered, or this client lacks the right.</exception>
+    public async ValueTask<AuditReport> AuditAsync(AuditQuery query, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        var last = query.Last is { } span ? (long)Math.Clamp(Math.Ceiling(span.TotalSeconds), 0, int.MaxValue) : default(long?);
+        var target = Requests.Target("/v1/access/audit", ("user", query.User), ("last", last), ("limit", query.Limit));
+        var sent = await _sender.SendAsync(
+            node => RequestOf(node, target, null, null),
+            repeatable: true,
+            _options.ListTimeout,
+            cancellationToken
+        );
+        return Read(sent, Wire.Default.AuditReport);
+    }
+
+    /// <inheritdoc/>
     /// <remarks>Concerns the node that answers: use a client that names only one.</remarks>
     /// <exception cref="ClusterUnreachableException">The node did not answer.</exception>
     public ValueTask<DrainReport> DrainReportAsync(CancellationToken cancellationToken = default) =>
@@ -322,14 +371,19 @@ public sealed class ToystoreHttpClient
         CancellationToken cancellationToken,
         byte[]? body = null,
         HttpMethod? method = null
-    )
-    {
-        var sent = await _sender.SendAsync(
-            Make,
-            repeatable: true,
-            body is null ? _options.Timeout : _options.ListTimeout,
-            cancellationToken
+    ) =>
+        Read(
+            await _sender.SendAsync(
+                node => RequestOf(node, target, body, method),
+                repeatable: true,
+                body is null ? _options.Timeout : _options.ListTimeout,
+                cancellationToken
+            ),
+            type
         );
+
+    private static T Read<T>(Sent sent, JsonTypeInfo<T> type)
+    {
         switch (sent)
         {
             case Sent.Answered { Answer: { Status: System.Net.HttpStatusCode.OK } answer }:
@@ -352,17 +406,17 @@ public sealed class ToystoreHttpClient
             case Sent.Lost lost:
                 throw new ClusterUnreachableException(lost.Detail);
             default:
-                throw new ArgumentOutOfRangeException(nameof(target), sent, "No such end of a request.");
+                throw new ArgumentOutOfRangeException(nameof(sent), sent, "No such end of a request.");
         }
+    }
 
-        HttpRequestMessage Make(Uri node)
-        {
-            var request = Requests.To(node, method ?? (body is null ? HttpMethod.Get : HttpMethod.Post), target);
-            request.Content = body is null
-                ? null
-                : new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
-            return request;
-        }
+    private static HttpRequestMessage RequestOf(Uri node, string target, byte[]? body, HttpMethod? method)
+    {
+        var request = Requests.To(node, method ?? (body is null ? HttpMethod.Get : HttpMethod.Post), target);
+        request.Content = body is null
+            ? null
+            : new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+        return request;
     }
 
     private TimeSpan Limit(TimeSpan? given) => given is { } named ? named + _options.Grace : _options.Timeout;

@@ -76,6 +76,21 @@ public sealed record ToystoreHttpOptions
                 : value;
     }
 
+    /// <summary>The name of the user to log in as, with <see cref="Secret"/> or <see cref="CurrentSecret"/>; null to use the token, or none.</summary>
+    public string? User { get; init; }
+
+    /// <summary>The secret of <see cref="User"/>, sent with every request. Not part of <see cref="ToString"/>.</summary>
+    public string? Secret { get; init; }
+
+    /// <summary>
+    /// The function that returns the secret of <see cref="User"/> for each request, for a secret that changes while the application runs.
+    /// It has to be quick. Null to use <see cref="Secret"/>.
+    /// </summary>
+    public Func<string>? CurrentSecret { get; init; }
+
+    /// <summary>The name of the program, which the audit log goes by for exports; null for none.</summary>
+    internal string? Agent { get; init; }
+
     /// <summary>
     /// The TLS options for <c>https</c> nodes: the certificates to trust, and the certificate to show them. Null for the system's defaults.
     /// </summary>

@@ -1,3 +1,4 @@
+using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
@@ -19,6 +20,9 @@ internal sealed class NodeGate(IPeerNetwork network, TopologyAgreement agreement
 {
     private volatile IPeerHandler? _engine;
 
+    /// <summary>The part that answers questions about access; null if there is none.</summary>
+    public AccessCalls? Access { get; init; }
+
     /// <inheritdoc/>
     public IPeers Peers => network.Peers;
 
@@ -38,6 +42,7 @@ internal sealed class NodeGate(IPeerNetwork network, TopologyAgreement agreement
     /// <inheritdoc/>
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken) =>
         agreement.TryAnswer(call, out var reply) ? reply
+        : call.Request is PeerRequest.AskAccess question && Access is { } access ? access.AnswerAsync(question)
         : _engine is { } engine ? engine.HandleAsync(call, cancellationToken)
         : new ValueTask<PeerReply>(
             call.Request switch

@@ -42,7 +42,8 @@ internal sealed class NodeLifetime : IAsyncDisposable
             Reads = seams.Reads,
         };
         Memory = new NodeMemory(setup.Self, seams.Events, null, seams.Time);
-        _gate = new NodeGate(seams.Network, Agreement, WaitingStatus, Memory);
+        Access = seams.Access is { } access ? new AccessParts(Agreement, access, options, seams) : null;
+        _gate = new NodeGate(seams.Network, Agreement, WaitingStatus, Memory) { Access = Access?.Calls };
         _started = seams.Time.GetTimestamp();
         Changes = new ClusterChanges(
             Agreement,
@@ -71,6 +72,9 @@ internal sealed class NodeLifetime : IAsyncDisposable
     /// <summary>The operators' interface to changes of the cluster.</summary>
     public IClusterChanges Changes { get; }
 
+    /// <summary>The parts that keep and change users; null for a node that has no doors.</summary>
+    public AccessParts? Access { get; }
+
     /// <summary>The engine; null before there is a topology.</summary>
     public NodeEngine? Engine => _engine;
 
@@ -88,6 +92,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _gate.OpenAsync(cancellationToken);
+        Access?.Watch.Start();
         Agreement.Start();
         _up = RunAsync();
     }
@@ -121,6 +126,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     private async Task EndAllAsync()
     {
         await Agreement.DisposeAsync();
+        await (Access?.Watch.DisposeAsync() ?? default);
         try
         {
             await _up;

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Toystore.Core.Agreement;
+using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -72,6 +73,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
+
+    /// <summary>The users that this node's doors judge by; null for a node that has no doors.</summary>
+    public NodeAccess? Access { get; init; }
 
     /// <summary>Returns the processor time and memory that the node's process uses.</summary>
     public Func<ProcessFigures> Process { get; init; } = ProcessFigures.OfThisProcess;

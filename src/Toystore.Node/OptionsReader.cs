@@ -2,6 +2,7 @@ using System.Text;
 using Toystore.Core.Agreement;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
+using Toystore.Node.Access;
 using Toystore.Node.Cluster;
 
 namespace Toystore.Node;
@@ -59,14 +60,13 @@ internal static class OptionsReader
         CheckRange(found, nameof(options.RecordCacheBytes), options.RecordCacheBytes, 0, 1L << 40);
         CheckRange(found, nameof(options.HintBytesMax), options.HintBytesMax, 1 << 20, 1L << 40);
         CheckRange(found, nameof(options.HintAgeMax) + " in seconds", (long)options.HintAgeMax.TotalSeconds, 60, 30 * 24 * 3600);
-        var removeAfter = (long)(options.RemoveAfter ?? TimeSpan.Zero).TotalSeconds;
-        CheckRange(
-            found,
-            nameof(options.RemoveAfter) + " in seconds",
-            removeAfter,
-            options.RemoveAfter is null || options.RemoveAfter == TimeSpan.Zero ? 0 : 60,
-            30 * 24 * 3600
-        );
+        CheckLengthOrNever(found, nameof(options.RemoveAfter), options.RemoveAfter);
+        CheckLengthOrNever(found, nameof(options.AccessAge), options.AccessAge);
+        if (!AuditOptions.IsData(options.Audit.Data))
+        {
+            found.Add($"Audit.Data must be prefixes like read=cards/,write=orders/; it is \"{options.Audit.Data}\".");
+        }
+
         CheckRange(found, nameof(options.HintBytesPerSecond), options.HintBytesPerSecond, 64 << 10, 4L << 30);
         CheckRange(
             found,
@@ -211,6 +211,15 @@ internal static class OptionsReader
         problems.Add($"The policy of prefix \"{options.Prefix}\" must be replace, siblings, lww or counters; it is \"{options.Policy}\".");
         return null;
     }
+
+    private static void CheckLengthOrNever(List<string> problems, string name, TimeSpan? length) =>
+        CheckRange(
+            problems,
+            name + " in seconds",
+            (long)(length ?? TimeSpan.Zero).TotalSeconds,
+            length is null || length == TimeSpan.Zero ? 0 : 60,
+            30 * 24 * 3600
+        );
 
     private static void CheckRange(List<string> problems, string name, long value, long min, long max)
     {

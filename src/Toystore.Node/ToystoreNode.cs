@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
@@ -31,6 +32,7 @@ public sealed class ToystoreNode
         IClusterKeys,
         IClusterTopology,
         IClusterChanges,
+        IClusterAccess,
         INodeHealth,
         INodeDrain,
         IAsyncDisposable
@@ -74,6 +76,11 @@ public sealed class ToystoreNode
         _events = new RecentEvents(time);
         _loggers = new RememberingLoggers(loggers, _events);
         _logger = _loggers.CreateLogger<ToystoreNode>();
+
+        // Its lines are not among the events, which are shown to users who may not read the audit log.
+        var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
+        var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
+        Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
     }
 
     /// <inheritdoc/>
@@ -134,6 +141,15 @@ public sealed class ToystoreNode
         Node is { Up.IsCompletedSuccessfully: true, Engine.Keys: { } keys }
             ? keys
             : new WaitingView(Node, Problem ?? "The node is starting.");
+
+    /// <summary>The users that this node's doors judge by, and its audit log.</summary>
+    internal NodeAccess Access { get; }
+
+    /// <summary>The operators' interface to users, for doors that say who orders a change.</summary>
+    internal ClusterAccess Users => Node.Access!.Cluster;
+
+    /// <summary>Completes when the running node knows whether its disk has a topology, or has failed to start.</summary>
+    internal Task Loaded => _node is { } node ? Task.WhenAny(node.Agreement.Loaded, Settled) : Task.CompletedTask;
 
     /// <summary>The listeners to channels at this node, also while it does not run.</summary>
     internal Listeners Listeners { get; } = new();
@@ -232,6 +248,7 @@ public sealed class ToystoreNode
                 Meter = meter,
                 Events = _events,
                 Listeners = Listeners,
+                Access = Access,
                 Loss = loss,
                 FormerStores = FormerStores(),
                 Gossip = _options.AroundGossip?.Invoke(gossip) ?? gossip,
@@ -335,6 +352,7 @@ public sealed class ToystoreNode
         {
             _standstill?.Dispose();
             await node.DisposeAsync();
+            await Access.Audit.FlushAsync();
             _meter?.Dispose();
             _isDraining = false;
             Log.Stopped(_logger, node.Self);
@@ -446,6 +464,21 @@ public sealed class ToystoreNode
     /// <inheritdoc/>
     public ValueTask<KeysReport> ChangeKeysAsync(KeyChange change, CancellationToken cancellationToken = default) =>
         Keys.ChangeKeysAsync(change, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<UsersReport> UsersAsync(CancellationToken cancellationToken = default) => Users.UsersAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<UserChangeReport> ChangeUsersAsync(UserOrder order, CancellationToken cancellationToken = default) =>
+        Users.ChangeUsersAsync(order, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<RightReport> MayAsync(string user, string right, string? key = null, CancellationToken cancellationToken = default) =>
+        Users.MayAsync(user, right, key, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<AuditReport> AuditAsync(AuditQuery query, CancellationToken cancellationToken = default) =>
+        Users.AuditAsync(query, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<DrainReport> DrainReportAsync(CancellationToken cancellationToken = default) =>

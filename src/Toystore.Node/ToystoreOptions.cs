@@ -1,3 +1,4 @@
+using Toystore.Node.Access;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
@@ -152,6 +153,15 @@ public sealed class ToystoreOptions
     /// node, with an empty disk.
     /// </summary>
     public TimeSpan? RemoveAfter { get; set; } = TimeSpan.FromHours(24);
+
+    /// <summary>
+    /// The time without an answer from most members after which this node lets in only tokens, and users with the flag <c>offline</c>,
+    /// since others may have been removed meanwhile: 1 minute to 30 days. Null or 0, the default, for never.
+    /// </summary>
+    public TimeSpan? AccessAge { get; set; }
+
+    /// <summary>The options of the audit log.</summary>
+    public AuditOptions Audit { get; set; } = new();
 
     /// <summary>
     /// The speed at which a node reads everything on its disk to verify it, in bytes per second: 64 KiB to 4 GiB, or 0 for not at all;

@@ -10,8 +10,8 @@ public static class ToystoreServiceCollectionExtensions
 {
     /// <summary>
     /// Runs a node as part of this host, and offers it as <see cref="IToystore"/>, <see cref="IClusterView"/>,
-    /// <see cref="IClusterInspection"/>, <see cref="IClusterKeys"/>, <see cref="IClusterTopology"/>, <see cref="IClusterChanges"/> and
-    /// <see cref="INodeHealth"/>. The options are checked when the host starts.
+    /// <see cref="IClusterInspection"/>, <see cref="IClusterKeys"/>, <see cref="IClusterTopology"/>, <see cref="IClusterChanges"/>,
+    /// <see cref="IClusterAccess"/> and <see cref="INodeHealth"/>. The options are checked when the host starts.
     /// </summary>
     /// <example>
     /// <code>
@@ -48,6 +48,7 @@ public static class ToystoreServiceCollectionExtensions
         services.TryAddSingleton<IClusterKeys>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<IClusterTopology>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<IClusterChanges>(provider => provider.GetRequiredService<ToystoreNode>());
+        services.TryAddSingleton<IClusterAccess>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<INodeDrain>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<INodeHealth>(provider => provider.GetRequiredService<ToystoreNode>());
         return services;

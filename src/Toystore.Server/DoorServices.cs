@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Node;
+using Toystore.Server.Access;
 
 namespace Toystore.Server;
 
@@ -11,6 +12,16 @@ internal static class DoorServices
     /// never block, so they can use the node on its own threads. Large values of all doors that are set up together take turns.
     /// </summary>
     public static IToystore StoreForDoors(this IServiceProvider services) => services.GetService<SpacedValues>() ?? services.SpacedStore();
+
+    /// <summary>
+    /// Returns the access control of a door that an application hosts itself. It has no tokens, and asks nobody until the cluster has a
+    /// user, or never if it <paramref name="trustsClients"/>.
+    /// </summary>
+    public static DoorAccess HostedAccess(this IServiceProvider services, bool trustsClients) =>
+        new([], services.GetService<ToystoreNode>()?.Access, services.GetService<TimeProvider>() ?? TimeProvider.System)
+        {
+            TrustsAll = trustsClients,
+        };
 
     /// <summary>Returns the store for doors, with a limit of its own on the large values that are under way at a time.</summary>
     public static SpacedValues SpacedStore(this IServiceProvider services)

@@ -15,13 +15,24 @@ namespace Toystore.Server;
 internal static class Doors
 {
     /// <summary>Rejects options that would admit every client, or none.</summary>
+    /// <param name="doors">The options.</param>
+    /// <param name="mayHaveUsers">True unless the cluster is known to have no user who could log in.</param>
     /// <exception cref="SettingsException">The message lists everything that is wrong.</exception>
-    public static void Check(this ToystoreServerOptions doors)
+    public static void Check(this ToystoreServerOptions doors, bool mayHaveUsers)
     {
-        if (doors.Problems().ToList() is { Count: > 0 } problems)
+        if (doors.Problems().Concat(mayHaveUsers ? [] : doors.Unguarded()).ToList() is { Count: > 0 } problems)
         {
             throw new SettingsException(typeof(ToystoreServerOptions), problems);
         }
+    }
+
+    /// <summary>Rejects options by what a node that has started finds on its disk. One that joins has yet to learn the users.</summary>
+    /// <exception cref="SettingsException">The message lists everything that is wrong.</exception>
+    public static async Task CheckAsync(this ToystoreServerOptions doors, ToystoreNode node, bool joins)
+    {
+        await (doors.Unguarded().Any() ? node.Loaded : Task.CompletedTask);
+        var now = node.Access.Now;
+        doors.Check(now.IsKnown ? now.Section.Users.Any(static user => user.CanLogIn(hasAuthority: false)) : joins);
     }
 
     /// <summary>
@@ -35,6 +46,7 @@ internal static class Doors
         Endpoint? http,
         ToystoreOptions node,
         ValueRooms rooms,
+        DoorAccess access,
         DoorMetrics connections
     )
     {
@@ -47,7 +59,7 @@ internal static class Doors
 
         if (doors.Redis is { } redis)
         {
-            server.ListenForRedis(redis, RespDoorOptions.Of(node) with { Rooms = rooms, Access = doors.Access }, listen =>
+            server.ListenForRedis(redis, RespDoorOptions.Of(node) with { Rooms = rooms, Access = access }, listen =>
                 Around(listen, connections.CountRedis)
             );
         }
@@ -59,18 +71,14 @@ internal static class Doors
         }
     }
 
-    /// <summary>
-    /// Returns the options of the HTTP door. If clients have to authenticate, they may change the cluster from other machines, and with TLS
-    /// also its keys.
-    /// </summary>
-    public static HttpDoorOptions ForHttp(this ToystoreServerOptions doors, ToystoreOptions node, ValueRooms rooms) =>
+    /// <summary>Returns the options of the HTTP door.</summary>
+    public static HttpDoorOptions ForHttp(this ToystoreServerOptions doors, ToystoreOptions node, ValueRooms rooms, DoorAccess access) =>
         new()
         {
             ValueBytesMax = RespDoorOptions.Of(node).ValueBytesMax,
             Rooms = rooms,
             Metrics = doors.Metrics,
-            ChangesFromElsewhere = doors.AsksWho,
-            KeysFromElsewhere = doors is { AsksWho: true, Certificate: not null },
+            Access = access,
         };
 
     private static DoorCertificate Certificate(string file, ToystoreServerOptions doors, IServiceProvider services)

@@ -61,11 +61,13 @@ internal sealed class MemberServer(
             CertificateKey = access.Value.CertificateKey,
             ClientAuthority = access.Value.ClientAuthority,
         };
-        doors.Check();
+        var member = services.GetRequiredService<ToystoreNode>();
+        await doors.CheckAsync(member, node.Value.Joins);
+        var admission = doors.AccessTo(member.Access, time);
         _metrics = new DoorMetrics(node.Value);
         var options = new KestrelServerOptions { ApplicationServices = services };
         var rooms = new ValueRooms(MemoryShares.OfProcess.ClientValues, time);
-        doors.Open(options, http, node.Value, rooms, _metrics);
+        doors.Open(options, http, node.Value, rooms, admission, _metrics);
         var sockets = new SparingSockets(
             Options.Create(new SocketTransportOptions { UnsafePreferInlineScheduling = true }),
             DescriptorRoom.SpareOfHttp,
@@ -76,7 +78,7 @@ internal sealed class MemberServer(
         try
         {
             await _kestrel.StartAsync(
-                new Pipeline(http is null ? static _ => Task.CompletedTask : Pages(doors, rooms), services),
+                new Pipeline(http is null ? static _ => Task.CompletedTask : Pages(doors.ForHttp(node.Value, rooms, admission)), services),
                 cancellationToken
             );
         }
@@ -128,12 +130,11 @@ internal sealed class MemberServer(
             );
     }
 
-    private RequestDelegate Pages(ToystoreServerOptions doors, ValueRooms rooms)
+    private RequestDelegate Pages(HttpDoorOptions options)
     {
         var pages = new ApplicationBuilder(services);
-        pages.Use(next => new AccessPassage(doors.Access, next).InvokeAsync);
-        pages.UseToystoreConsole();
-        pages.UseToystoreHttp(doors.ForHttp(node.Value, rooms));
+        pages.UseToystoreConsole(options);
+        pages.UseToystoreHttp(options);
         return pages.Build();
     }
 

@@ -4,11 +4,13 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
+using Toystore.Server.Access;
 using Toystore.Server.Console;
 using Toystore.Server.Http;
 
@@ -30,7 +32,9 @@ public static class ToystoreServer
     )
     {
         ArgumentNullException.ThrowIfNull(doors);
-        doors.Check();
+        var options = new ToystoreOptions();
+        configure(options);
+        doors.Check(mayHaveUsers: options.Joins || options.OpenStore is not null || HasFiles(options.DataDirectory));
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddSimpleConsole(console =>
         {
@@ -44,12 +48,14 @@ public static class ToystoreServer
         builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         logging?.Invoke(builder.Logging);
 
-        var options = new ToystoreOptions();
-        configure(options);
         builder.Services.AddToystore(configure);
+        builder.Services.AddHostedService(services => new UserCheck(doors, services.GetRequiredService<ToystoreNode>(), options.Joins));
+        builder.Services.AddSingleton(services =>
+            doors.AccessTo(services.GetRequiredService<ToystoreNode>().Access, services.GetRequiredService<TimeProvider>())
+        );
         var rooms = new ValueRooms(MemoryShares.OfProcess.ClientValues, TimeProvider.System);
         builder.Services.AddSingleton(DoorServices.SpacedStore);
-        builder.Services.AddSingleton(doors.ForHttp(options, rooms));
+        builder.Services.AddSingleton(services => doors.ForHttp(options, rooms, services.GetRequiredService<DoorAccess>()));
 
         builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider(); // pages of the console do not outlive the node, so their keys need not
         builder.Services.AddToystoreConsole();
@@ -65,7 +71,14 @@ public static class ToystoreServer
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(server =>
-                doors.Open(server, doors.Http, options, rooms, server.ApplicationServices.GetRequiredService<DoorMetrics>())
+                doors.Open(
+                    server,
+                    doors.Http,
+                    options,
+                    rooms,
+                    server.ApplicationServices.GetRequiredService<DoorAccess>(),
+                    server.ApplicationServices.GetRequiredService<DoorMetrics>()
+                )
             );
 
         // Kestrel listens with the factory that was registered last.
@@ -77,9 +90,28 @@ public static class ToystoreServer
             options.Loops
         ));
         var app = builder.Build();
-        app.Use(next => new AccessPassage(doors.Access, next).InvokeAsync);
         app.UseToystoreConsole();
         app.UseToystoreHttp();
         return app;
+    }
+
+    private static bool HasFiles(string directory)
+    {
+        try
+        {
+            return Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any();
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return true; // the node says what is wrong with its directory
+        }
+    }
+
+    // Runs after the node has started, and before the web server does.
+    private sealed class UserCheck(ToystoreServerOptions doors, ToystoreNode node, bool joins) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => doors.CheckAsync(node, joins);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

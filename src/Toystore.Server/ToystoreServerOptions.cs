@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Toystore.Node.Access;
 using Toystore.Server.Access;
 using Toystore.Server.Console;
 using Endpoint = Toystore.Core.Placement.Endpoint;
@@ -19,7 +20,7 @@ public sealed record ToystoreServerOptions
     /// The tokens that admit clients. A client that sends one may do everything: as a bearer token or a password over HTTP, as the password
     /// of <c>AUTH</c> in the Redis protocol. Each has 16 to 256 visible characters of ASCII other than commas and semicolons. Several are
     /// valid at a time, so that one can replace another. If there are none, and no <see cref="ClientAuthority"/>, clients need not
-    /// authenticate, and the server may listen on its own machine only.
+    /// authenticate, and the server may listen on its own machine only, until the cluster has users.
     /// </summary>
     public IReadOnlyList<string> Tokens { get; init; } = [];
 
@@ -52,8 +53,19 @@ public sealed record ToystoreServerOptions
     /// <summary>The names of the access settings as the user knows them, for messages.</summary>
     internal AccessNames Names { get; init; } = AccessNames.CommandLine;
 
-    /// <summary>The access control; null if every client is admitted.</summary>
-    internal DoorAccess? Access => AsksWho ? new DoorAccess(Tokens) : null;
+    /// <summary>Returns the access control of these doors in front of a node.</summary>
+    internal DoorAccess AccessTo(NodeAccess node, TimeProvider time)
+    {
+        node.TakesToken |= Tokens.Count > 0;
+        node.TakesCertificates |= ClientAuthority is not null;
+        var isOpen = !AsksWho && !Unguarded().Any();
+        return new DoorAccess(Tokens, node, time)
+        {
+            IsOpen = isOpen,
+            ChecksHost = isOpen,
+            TakesCertificates = ClientAuthority is not null,
+        };
+    }
 
     /// <summary>Returns the problems of these options, in sentences.</summary>
     internal IEnumerable<string> Problems()
@@ -67,7 +79,11 @@ public sealed record ToystoreServerOptions
         {
             yield return $"The key of a certificate, and an authority for those of clients, go with a certificate of the server: {Names.Certificate} FILE.";
         }
+    }
 
+    /// <summary>Returns the problems that these options have unless the cluster has users: addresses that anybody could use.</summary>
+    internal IEnumerable<string> Unguarded()
+    {
         foreach (var (door, at) in new[] { ("HTTP", (Endpoint?)Http), ("Redis clients", Redis) })
         {
             if (at is { } address && !AsksWho && !IsOnlyHere(address.Host))

@@ -224,6 +224,24 @@ public sealed class AccessTests : RealProcessTests
         Assert.Equal("v", await redis.GetDatabase().StringGetAsync("k"));
         await redis.CloseAsync();
 
+        // With users, a certificate is the user of its name, and after that user's removal nobody.
+        using var operators = new Toystore.Client.ToystoreHttpClient(
+            new()
+            {
+                Nodes = [new Uri(address)],
+                Token = Token,
+                Tls = new() { CertificateChainPolicy = Trust(authority) },
+                ListTimeout = Patience.Limit,
+            }
+        );
+        using var other = Browser(authority, authority.Issue("other", DateTimeOffset.UtcNow.AddDays(2)));
+        Assert.True((await operators.ChangeUsersAsync(new([new("client", ["on", "+get", "~k"])]), Cancel)).Done);
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(known, address + "/v1/keys/k", null));
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(known, address + "/v1/keys", null));
+        Assert.True((await operators.ChangeUsersAsync(new([new("client", null)]), Cancel)).Done);
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(known, address + "/v1/keys/k", null));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(other, address + "/v1/keys", null));
+
         // Renewed while it runs.
         authority.Issue("server", DateTimeOffset.UtcNow.AddDays(5));
         await Patience.UntilAsync(

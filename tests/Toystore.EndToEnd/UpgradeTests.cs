@@ -12,6 +12,7 @@ namespace Toystore.EndToEnd;
 /// Two releases in one cluster. Nodes are replaced one by one by another release, without a word to their clients. What these were told is
 /// the judge: nothing acknowledged is lost, and a request that failed is answered when it is sent again.
 /// </summary>
+[Collection(nameof(EarlierBuild))]
 public sealed class UpgradeTests : RealProcessTests
 {
     private const int KeysBefore = 300;
@@ -28,7 +29,7 @@ public sealed class UpgradeTests : RealProcessTests
     public async Task Nodes_are_replaced_by_the_present_release_and_back_and_again_and_nothing_is_lost(string commit)
     {
         var earlier = await EarlierBuild.ToystoreDllAsync(commit, Cancel);
-        var cluster = NewCluster(new ClusterShape(5));
+        var cluster = NewCluster(new ClusterShape(4));
         foreach (var node in cluster.Nodes)
         {
             node.Program = earlier;
@@ -46,7 +47,7 @@ public sealed class UpgradeTests : RealProcessTests
         await UseAsync(cluster, "back", () => ReplaceAsync(cluster, cluster.Nodes, earlier));
 
         // A member that is away meanwhile comes back with the program that it had. Keys with two owners away could not be read.
-        var away = cluster[5];
+        var away = cluster[4];
         await UseAsync(
             cluster,
             "again",

@@ -53,5 +53,8 @@ internal sealed record BenchOptions
     /// <summary>The token that the cluster asks for; null if it asks for none.</summary>
     public string? Token { get; init; }
 
+    /// <summary>The user whose secret <see cref="Token"/> is; null if it is a node's token.</summary>
+    public string? User { get; init; }
+
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 }

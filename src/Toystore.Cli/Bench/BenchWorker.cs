@@ -31,7 +31,13 @@ internal sealed class BenchWorker : IDisposable
         _connection = new BenchConnection(
             _reader,
             options.Timeout,
-            options is { Redis: true, Token: { } token } ? Encoding.ASCII.GetBytes($"AUTH {token}\r\n") : []
+            options is { Redis: true, Token: { } token } && (options.User ?? "default") is var user
+                ? Encoding.UTF8.GetBytes(
+                    FormattableString.Invariant(
+                        $"*3\r\n$4\r\nAUTH\r\n${user.Length}\r\n{user}\r\n${Encoding.UTF8.GetByteCount(token)}\r\n{token}\r\n"
+                    )
+                )
+                : []
         );
         _gets = [.. options.Nodes.Select(node => RequestBytes.Get(options, node))];
         _puts = [.. options.Nodes.Select(node => RequestBytes.Put(options, node, value))];

@@ -82,7 +82,11 @@ internal sealed class RequestBytes
 
     private static string Prefix(BenchOptions options) => KeyPath.Encode(Encoding.UTF8.GetBytes(options.Prefix));
 
-    private static string Authorization(BenchOptions options) => options.Token is { } token ? $"Authorization: Bearer {token}\r\n" : "";
+    private static string Authorization(BenchOptions options) =>
+        options.User is null && options.Token is { } own ? $"Authorization: Bearer {own}\r\n"
+        : options.Token is { } token
+            ? $"Authorization: Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{options.User}:{token}"))}\r\n"
+        : "";
 
     private static string Header(string name, int? number) =>
         number is { } given ? $"{name}: {given.ToString(CultureInfo.InvariantCulture)}\r\n" : "";

@@ -137,7 +137,8 @@ internal static class BenchCommand
                 Seed = parsed.GetValue(seed),
                 Prefix = parsed.GetRequiredValue(prefix),
                 Preload = !parsed.GetValue(noPreload),
-                Token = shared.ClientOptions(parsed).Token,
+                User = shared.ClientOptions(parsed).User,
+                Token = shared.ClientOptions(parsed) is { User: not null } own ? own.Secret : shared.ClientOptions(parsed).Token,
                 Timeout = parsed.GetValue(shared.Timeout) ?? byDefault.Timeout,
             };
             var run = new BenchRun(options, token => StatusAsync(client, token), TimeProvider.System);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Toystore.Cli.Transfer;
+using Toystore.Client;
 
 namespace Toystore.Cli.Commands;
 
@@ -38,7 +39,7 @@ internal static class ExportCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            using var client = shared.Connect(parsed);
+            using var client = new ToystoreHttpClient(shared.ClientOptions(parsed) with { Agent = "toystore-export" });
             var tally = new Tally();
             var options = new TransferOptions
             {

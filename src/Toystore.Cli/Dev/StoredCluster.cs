@@ -18,6 +18,17 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     /// <summary>The name of the file that lists the values which every key must show.</summary>
     public const string Expected = "expected.json";
 
+    /// <summary>The users and roles of the cluster. With the first one, clients need not log in.</summary>
+    public static readonly IReadOnlyList<UserChange> Users =
+    [
+        new("default", ["on", "nopass", "+%admin"]),
+        new("support", ["+%reader", "~tickets/*"]) { Role = true },
+        new("ada", ["on", "offline", ">a long password", $">{new string('a', 64)}", "+%support", "&news", "(%W~notes/* +set)"]),
+        new("certificate", []),
+        new("gone", []),
+        new("gone", null),
+    ];
+
     private const int LargeBytes = 60_000;
 
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { WriteIndented = true };
@@ -60,6 +71,11 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
             await AskAsync(StoredCollections.Missed, cancellationToken);
             var replies = await AskAsync(StoredCollections.Reads, cancellationToken);
             DurableFile.Write(Path.Combine(layout.Root, StoredCollections.Expected), JsonSerializer.Serialize(replies, Options) + "\n");
+            if (await client.ChangeUsersAsync(new UserOrder(Users), cancellationToken) is { Done: false, Summary: var problem })
+            {
+                throw new IOException(problem);
+            }
+
             NodeProcess.Kill(nodes["n2"]);
         }
         finally
@@ -182,6 +198,9 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
         {
             File.Delete(layout.PidFile(member.Id));
             File.Delete(layout.LogFile(member.Id));
+            Array.ForEach(Directory.GetDirectories(layout.NodeDirectory(member.Id), "audit"), static audit =>
+                Directory.Delete(audit, recursive: true)
+            );
             foreach (var log in Directory.EnumerateFiles(layout.NodeDirectory(member.Id), "LOG*", SearchOption.AllDirectories).ToList())
             {
                 File.Delete(log);

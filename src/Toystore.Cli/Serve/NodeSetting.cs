@@ -1,5 +1,6 @@
 using System.Globalization;
 using Toystore.Node;
+using Toystore.Node.Access;
 
 namespace Toystore.Cli.Serve;
 
@@ -73,6 +74,31 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             0,
             4096,
             (options, size) => options.ScrubBytesPerSecond = (long)size << Mebi
+        ),
+        Length(
+            "access-age",
+            "When most members have not answered for so long, let in only tokens and users with the flag offline; 0: never. [default: 0]",
+            mayBeNever: true,
+            (options, length) => options.AccessAge = length
+        ),
+        new(
+            "audit",
+            "RULES",
+            "Keys whose use goes to the audit log, by prefix: read=cards/,write=cards/. [default: none]",
+            ": it is like read=cards/,write=orders/.",
+            (options, text) => AuditOptions.IsData(options.Audit.Data = text)
+        ),
+        OneOf("audit-keys", "How the audit log shows keys. [default: plain]", ["plain", "hash"], (options, choice) =>
+            options.Audit.HashesKeys = choice == 1
+        ),
+        OneOf(
+            "audit-to",
+            "Where the audit log goes: files in the data directory, or the node's log. [default: files]",
+            ["files", "log"],
+            (options, choice) => options.Audit.ToLog = choice == 1
+        ),
+        OneOf("audit-strict", "Refuse requests whose lines the audit log cannot keep. [default: off]", ["off", "on"], (options, choice) =>
+            options.Audit.Strict = choice == 1
         ),
     ];
 

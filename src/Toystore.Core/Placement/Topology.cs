@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Toystore.Core.Access;
 using Toystore.Core.Bytes;
 
 namespace Toystore.Core.Placement;
@@ -29,9 +30,11 @@ public sealed class Topology
         ulong[] membersSince,
         FormerMember[] former,
         ConflictPolicies policies,
-        Placements placements
+        Placements placements,
+        AccessSection access
     )
     {
+        Access = access;
         (ClusterId, Level, Epoch, Quorums, _members, _membersSince, _former, Policies, Placements) = (
             cluster,
             level,
@@ -105,6 +108,9 @@ public sealed class Topology
     /// </summary>
     public ulong Fingerprint { get; }
 
+    /// <summary>The users and roles.</summary>
+    internal AccessSection Access { get; }
+
     internal Placements Placements { get; }
 
     /// <summary>The number that <see cref="SinceOf(NodeId)"/> returns, for each member in order.</summary>
@@ -140,7 +146,8 @@ public sealed class Topology
             since,
             [],
             new ConflictPolicies(policies),
-            Placements.Settled(owners, 1)
+            Placements.Settled(owners, 1),
+            AccessSection.Empty
         );
     }
 
@@ -180,7 +187,8 @@ public sealed class Topology
                 _membersSince,
                 _former,
                 Policies.Rules.ToArray(),
-                Placements
+                Placements,
+                Access
             )!
             : throw new ArgumentException("A cluster is founded by its first document, at a level that the release knows.", nameof(level));
 
@@ -199,7 +207,8 @@ public sealed class Topology
                 _membersSince,
                 _former,
                 Policies.Rules.ToArray(),
-                Placements
+                Placements,
+                Access
             )!
             : throw new ArgumentException("A cluster is raised to a later level that the release knows.", nameof(level));
     }
@@ -332,7 +341,8 @@ public sealed class Topology
             _membersSince,
             _former,
             other.Policies.Rules.ToArray(),
-            Placements
+            Placements,
+            Access
         ) ?? throw new InvariantException("the settings of a valid document are valid");
     }
 
@@ -350,11 +360,13 @@ public sealed class Topology
         ulong[] membersSince,
         FormerMember[] former,
         PolicyRule[] policies,
-        Placements placements
+        Placements placements,
+        AccessSection access
     )
     {
         var isValid =
             epoch is { Lineage: not 0, Number: not 0 }
+            && (access.Key is null || level.Number >= ClusterLevel.OfAccess)
             && (
                 level == ClusterLevel.Unraised
                 || (level.Number is > ClusterLevel.First and <= ClusterLevel.Newest && level.Since > 0 && level.Since <= epoch.Number)
@@ -363,7 +375,18 @@ public sealed class Topology
             && AreInOrder(members, membersSince, former, epoch.Number)
             && placements.AreServedBy(members, former);
         return isValid
-            ? new Topology(cluster, level, epoch, quorums, members, membersSince, former, new ConflictPolicies(policies), placements)
+            ? new Topology(
+                cluster,
+                level,
+                epoch,
+                quorums,
+                members,
+                membersSince,
+                former,
+                new ConflictPolicies(policies),
+                placements,
+                access
+            )
             : null;
     }
 
@@ -376,8 +399,23 @@ public sealed class Topology
         ConflictPolicies policies,
         Placements placements
     ) =>
-        FromParts(ClusterId, Level, epoch, Quorums, members, membersSince, former, policies.Rules.ToArray(), placements)
+        FromParts(ClusterId, Level, epoch, Quorums, members, membersSince, former, policies.Rules.ToArray(), placements, Access)
         ?? throw new InvariantException("what a change makes of a document is a valid document");
+
+    /// <summary>Returns the next document, with other users. The cluster must be at <see cref="ClusterLevel.OfAccess"/>.</summary>
+    internal Topology With(AccessSection access) =>
+        FromParts(
+            ClusterId,
+            Level,
+            new Epoch(Epoch.Lineage, Epoch.Number + 1),
+            Quorums,
+            _members,
+            _membersSince,
+            _former,
+            Policies.Rules.ToArray(),
+            Placements,
+            access
+        ) ?? throw new InvariantException("users are added at their level");
 
     /// <summary>Returns the lineage that a cluster begins with.</summary>
     internal static ulong FirstLineage(ClusterId cluster)

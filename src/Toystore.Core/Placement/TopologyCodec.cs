@@ -1,18 +1,19 @@
 using System.Buffers;
+using Toystore.Core.Access;
 using Toystore.Core.Bytes;
 
 namespace Toystore.Core.Placement;
 
 /// <summary>
 /// Encodes and decodes the topology: in version 2 for a cluster at level 1, so that older releases can still read it; in version 3, which
-/// has the level, for any other. The encoding is canonical: a document has exactly one, and what was decoded encodes to the same bytes
+/// has the level, for any other; in version 4 if it has users. The encoding is canonical: a document has exactly one, and what was decoded encodes to the same bytes
 /// again. Nearly all of it is owners: some 50 KB for N = 3 and up to 256 members, 100 KB for more (docs/protocols/topology.md has the sizes
 /// while slots move). Fixed integers are little-endian; <c>v</c> is a number of seven bits a byte; <c>text</c> is a length byte and ASCII;
 /// an absent endpoint has an empty host and no port; <c>runs</c> are numbers that repeat
 /// (<see cref="TopologyParts.Runs(ByteWriter, ReadOnlySpan{uint})"/>).
 /// <code>
 /// 1           version
-/// 1 v         level, and since which document: only in version 3
+/// 1 v         level, and since which document: from version 3 on
 /// 16          cluster id (big-endian, as it is written)
 /// 8 8         epoch: lineage, number
 /// 1 1 1       N, R, W
@@ -31,6 +32,7 @@ namespace Toystore.Core.Placement;
 /// v, v …      all different numbers in the two lines below: how many, and each as the distance from the one before
 /// runs        since of each slot, as positions in that list
 /// runs        begun of each owner, and of each gaining owner that is not one, slot after slot, likewise
+/// …           users and roles (<see cref="AccessSection"/>): only in version 4
 /// </code>
 /// </summary>
 public static class TopologyCodec
@@ -41,6 +43,7 @@ public static class TopologyCodec
     private const int BytesUsual = 128 << 10;
     private const byte WithoutLevel = 2;
     private const byte WithLevel = 3;
+    private const byte WithAccess = 4;
     private const byte Named = 128;
 
     /// <summary>Returns the canonical encoding.</summary>
@@ -48,7 +51,7 @@ public static class TopologyCodec
     {
         var buffer = new ArrayBufferWriter<byte>(BytesUsual);
         var writer = new ByteWriter(buffer);
-        WriteLevel(writer, topology.Level);
+        WriteLevel(writer, topology.Level, hasAccess: topology.Access.Key is not null);
         Span<byte> cluster = stackalloc byte[16];
         _ = topology.ClusterId.Value.TryWriteBytes(cluster, bigEndian: true, out _);
         writer.Bytes(cluster);
@@ -61,6 +64,7 @@ public static class TopologyCodec
         WriteFormer(writer, topology);
         WriteRules(writer, topology.Policies.Rules);
         WritePlacements(writer, topology.Placements);
+        writer.Bytes(topology.Access.Encode());
         return buffer.WrittenSpan.ToArray();
     }
 
@@ -87,6 +91,7 @@ public static class TopologyCodec
         var placements = reader.HasFailed
             ? null
             : ReadPlacements(ref reader, [.. members.Select(member => member.Id).Concat(named).Order()], epoch.Number);
+        var access = bytes is [WithAccess, ..] && placements is not null ? AccessSection.Decode(ref reader) : AccessSection.Empty;
         if (placements is null || !reader.IsWhole)
         {
             return false;
@@ -101,7 +106,8 @@ public static class TopologyCodec
             since,
             former,
             rules,
-            placements
+            placements,
+            access
         );
 
         // Bytes that are a second way to write the same document are found here, once and for all.
@@ -109,7 +115,7 @@ public static class TopologyCodec
         return topology is not null;
     }
 
-    private static void WriteLevel(ByteWriter writer, ClusterLevel level)
+    private static void WriteLevel(ByteWriter writer, ClusterLevel level, bool hasAccess)
     {
         if (level == ClusterLevel.Unraised)
         {
@@ -117,7 +123,7 @@ public static class TopologyCodec
             return;
         }
 
-        writer.U8(WithLevel);
+        writer.U8(hasAccess ? WithAccess : WithLevel);
         writer.U8((byte)level.Number);
         writer.Number(level.Since);
     }
@@ -125,8 +131,8 @@ public static class TopologyCodec
     private static ClusterLevel ReadLevel(ref ByteReader reader)
     {
         var version = reader.U8();
-        reader.Require(version is WithoutLevel or WithLevel);
-        return version == WithLevel ? new ClusterLevel(reader.U8(), reader.Number()) : ClusterLevel.Unraised;
+        reader.Require(version is WithoutLevel or WithLevel or WithAccess);
+        return version != WithoutLevel ? new ClusterLevel(reader.U8(), reader.Number()) : ClusterLevel.Unraised;
     }
 
     private static void WriteMembers(ByteWriter writer, Topology topology)

@@ -42,6 +42,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
     private readonly AmendmentQueue _run;
     private readonly Signal _wake = new();
     private readonly TaskCompletionSource<Topology> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationToken _stop;
     private volatile Current? _current;
@@ -112,6 +113,12 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
 
     /// <summary>Raised when there is a newer topology, which is on the disk already. Raised in order.</summary>
     public event Action<Topology>? Changed;
+
+    /// <summary>Raised for each topology that this node learns, the first one too, before anything is done under it.</summary>
+    public event Action<Topology>? Learned;
+
+    /// <summary>Completes when the disk has been read, so that <see cref="Edition"/> is null only if there is none on it.</summary>
+    public Task Loaded => _loaded.Task;
 
     /// <summary>Starts to look for a topology. The network must listen already, and pass its calls to <see cref="TryAnswer"/>.</summary>
     public void Start() => _loop = WorkAsync();
@@ -194,6 +201,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
         try
         {
             await Acceptor.LoadAsync(_loss?.Why, _stop);
+            _loaded.SetResult();
             if (_current is not null)
             {
                 Compare();
@@ -262,6 +270,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
 
         var isNews = _current is not null;
         _learned = _time.GetTimestamp();
+        Learned?.Invoke(edition.Topology);
         _current = new Current(decree, edition);
         _network.Follow(PeerDirectory.Of(edition.Topology, _setup.Topology));
         _run.Learned(decree);

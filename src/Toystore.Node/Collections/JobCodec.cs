@@ -15,6 +15,8 @@ internal static class JobCodec
     /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
+    private const int OfTransaction = 1;
+    private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -115,7 +117,12 @@ internal static class JobCodec
 
     private static void Write(ByteWriter to, Job job)
     {
-        to.Bool(job.IsTransaction);
+        to.U8((byte)((job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser)));
+        if (job.User is { } user)
+        {
+            to.Ascii(user);
+        }
+
         to.Bool(job.IsStrict);
         to.Count(job.Commands.Count);
         foreach (var request in job.Commands)
@@ -144,7 +151,9 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from)
     {
-        var (isTransaction, isStrict, commands) = (from.Bool(), from.Bool(), new WordList[from.Count(bytesEach: 2)]);
+        var flags = from.U8(max: OfTransaction | OfUser);
+        var user = (flags & OfUser) != 0 ? from.Ascii() : null;
+        var (isTransaction, isStrict, commands) = ((flags & OfTransaction) != 0, from.Bool(), new WordList[from.Count(bytesEach: 2)]);
         from.Require(isTransaction || commands.Length == 1);
         for (var index = 0; index < commands.Length && !from.HasFailed; index++)
         {
@@ -174,6 +183,7 @@ internal static class JobCodec
         {
             IsTransaction = isTransaction,
             IsStrict = isStrict,
+            User = user,
             Watched = watched,
             Foreign = foreign,
         };

@@ -30,6 +30,10 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
         "TRYAGAIN A write that ran together with this command could not be stored; this one has changed nothing."
     );
 
+    private static readonly Reply UnknownUser = new Reply.Error(
+        "TRYAGAIN The node that runs the script does not know its user yet, or not any more; nothing was done."
+    );
+
     private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits);
     private readonly HashSet<Key> _locked = [];
     private readonly List<(Key Key, ValueTask<StoredKey?> Opened)> _opening = new(1);
@@ -184,6 +188,13 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             job.IsStep ? Certainty.Strict
             : job.IsWrite ? Certainty.Alone
             : Certainty.Sloppy;
+        var access = cluster.Topology.Access;
+        _keys.Permit = job.User is { } name && access.Find(name) is { IsOn: true } user ? access.PermitOf(user) : null;
+        if (job.User is not null && _keys.Permit is null)
+        {
+            return UnknownUser;
+        }
+
         var (seed, remaining) = (parts.Random.Next(), default(TimeSpan?));
         for (var runs = 1; ; runs++)
         {

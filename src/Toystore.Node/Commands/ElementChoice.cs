@@ -1,5 +1,5 @@
 using System.Globalization;
-using Toystore.Node.Runtime;
+using Toystore.Core.Bytes;
 
 namespace Toystore.Node.Commands;
 

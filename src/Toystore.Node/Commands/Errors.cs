@@ -92,8 +92,8 @@ internal static class Errors
         return new Reply.Error($"ERR unknown command '{Shown(request.Text(0))}', with args beginning with: {text}");
     }
 
-    // Returns text on a single line, up to its first zero character.
-    private static string Shown(string text, int most = 128) =>
+    /// <summary>Returns text on a single line, up to its first zero character.</summary>
+    public static string Shown(string text, int most = 128) =>
         text[..Math.Min(most, text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var end ? end : text.Length)]
             .Replace('\r', ' ')
             .Replace('\n', ' ');

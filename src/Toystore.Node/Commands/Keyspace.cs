@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Access;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Commands;
@@ -28,6 +29,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     /// <summary>The source of the chance that shows in replies (see <see cref="RestartDraws"/>).</summary>
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
+
+    /// <summary>The rights that hold for the commands that scripts call; null if these may do everything.</summary>
+    public Permit? Permit { get; set; }
 
     /// <summary>The length of the longest string, and of the longest element, in bytes.</summary>
     public int ValueBytesMax => limits.ValueBytesMax;

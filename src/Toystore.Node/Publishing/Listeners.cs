@@ -1,6 +1,6 @@
 using System.Text;
+using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Publishing;
 

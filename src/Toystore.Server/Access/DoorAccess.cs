@@ -1,14 +1,19 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Toystore.Core.Access;
+using Toystore.Node.Access;
 
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Access control for a node's doors. A client is admitted if it has one of the node's tokens, or a certificate of the authority that the
-/// node trusts, and may then do everything. Every door asks this class, so users and their permissions would be added here.
+/// Access control for a node's doors: says who a client is (docs/decisions/0012-who-may-use-a-node.md). Whoever has one of the node's
+/// tokens may do everything. Any other client is a user of the cluster, by its secret or its certificate.
 /// </summary>
 /// <param name="tokens">The tokens, as in <see cref="ToystoreServerOptions.Tokens"/>.</param>
-internal sealed class DoorAccess(IReadOnlyList<string> tokens)
+/// <param name="node">The users and the audit log; null if the doors stand in front of no node.</param>
+/// <param name="time">The clock.</param>
+internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node, TimeProvider time)
 {
     /// <summary>The longest token, in characters.</summary>
     public const int TokenCharsMax = 256;
@@ -16,23 +21,175 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens)
     /// <summary>The shortest token, in characters: too long to be guessed if it was drawn at random.</summary>
     public const int TokenCharsMin = 16;
 
+    private const int NotedMax = 4096;
+    private static readonly TimeSpan BetweenNotes = TimeSpan.FromHours(1);
+
     private readonly byte[][] _tokens = [.. tokens.Select(Encoding.ASCII.GetBytes)];
+    private readonly Dictionary<(object? Host, string Door), long> _noted = []; // when the token was last logged; guards itself
+
+    /// <summary>True if clients need not say who they are until the cluster has a user. By default, if there is no token.</summary>
+    public bool IsOpen { get; init; } = tokens.Count == 0;
+
+    /// <summary>True if the doors have an authority for clients, so that a certificate which gets through is valid.</summary>
+    public bool TakesCertificates { get; init; }
+
+    /// <summary>True if clients that do not say who they are have to call the node by a name of its own machine.</summary>
+    public bool ChecksHost { get; init; }
+
+    /// <summary>True if an application has decided who gets to the doors, so that every client may do everything.</summary>
+    public bool TrustsAll { get; init; }
+
+    /// <summary>The users and the audit log; null if the doors stand in front of no node.</summary>
+    public NodeAccess? Node => node;
+
+    /// <summary>The users at this moment.</summary>
+    public AccessState Now => node?.Now ?? AccessState.Unknown;
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time => time;
+
+    /// <summary>The tokens.</summary>
+    public IReadOnlyList<string> Tokens => tokens;
+
+    /// <summary>The last refusals at these doors.</summary>
+    public RefusalLog Refusals { get; } = new(time);
+
+    /// <summary>True if a text could be a token: 16 to 256 visible characters of ASCII, none of them a comma or a semicolon.</summary>
+    public static bool IsToken(string text) =>
+        text.Length is >= TokenCharsMin and <= TokenCharsMax && text.All(letter => letter is > ' ' and <= '~' and not ';' and not ',');
 
     /// <summary>
-    /// True if a token is one of the node's. The time that the check takes does not reveal how much of a token was right.
+    /// True if a secret is one of the node's tokens. The time that the check takes does not reveal how much of a token was right.
     /// </summary>
-    public bool Admits(ReadOnlySpan<byte> token)
+    public bool HasToken(ReadOnlySpan<byte> secret)
     {
         var isOne = false;
         foreach (var own in _tokens)
         {
-            isOne |= CryptographicOperations.FixedTimeEquals(own, token);
+            isOne |= CryptographicOperations.FixedTimeEquals(own, secret);
         }
 
         return isOne;
     }
 
-    /// <summary>True if a text could be a token: 16 to 256 visible characters of ASCII, none of them a comma or a semicolon.</summary>
-    public static bool IsToken(string text) =>
-        text.Length is >= TokenCharsMin and <= TokenCharsMax && text.All(letter => letter is > ' ' and <= '~' and not ';' and not ',');
+    /// <summary>Returns the caller for a client that has named no secret. It may be a stranger.</summary>
+    public Caller Of(Origin origin, X509Certificate2? certificate) =>
+        new(
+            this,
+            TrustsAll ? Identity.Trusted
+                : certificate is not null && TakesCertificates ? Identity.OfCertificate(CommonNameOf(certificate))
+                : Identity.Anonymous,
+            origin
+        );
+
+    /// <summary>Returns the caller for a client that has a token, and notes once an hour where it comes from.</summary>
+    public Caller OfToken(Origin origin)
+    {
+        var caller = new Caller(this, Identity.Token, origin);
+        if (Now.Section.IsEnforced && IsDue(origin))
+        {
+            node!.Audit.Add(caller.Entry("auth", "allowed"));
+        }
+
+        return caller;
+    }
+
+    /// <summary>Logs a client in as a user. A wrong secret goes to the audit log.</summary>
+    /// <param name="name">The name of the user.</param>
+    /// <param name="secret">The secret, which must not change until this has ended.</param>
+    /// <param name="origin">The origin of the client.</param>
+    public async ValueTask<Login> LogInAsync(string name, ReadOnlyMemory<byte> secret, Origin origin)
+    {
+        var now = Now;
+        var verdict =
+            now.Section.IsEnforced && User.IsName(name)
+                ? await node!.Secrets.CheckAsync(now.Section, now.Cluster, name, secret, origin.HostText)
+                : default;
+        if (verdict.IsBusy)
+        {
+            return Login.Later("Too many passwords were wrong, or are being checked. Try again in a second.");
+        }
+
+        if (verdict.User is { } user && new Caller(this, Identity.OfSecret(user, verdict.Hash), origin) is var caller)
+        {
+            if (caller.IsIn)
+            {
+                return new Login(caller, null);
+            }
+
+            if (Now.IsStale)
+            {
+                return Login.Later("This node has not heard from most members for too long to trust its users. Ask another node.");
+            }
+        }
+
+        // A name that is nobody's may be a password in the wrong field.
+        Refuse(new AuditEntry(now.Section.Find(name)?.Name ?? "?", origin.Address, origin.Door, "auth", "refused"), "auth", "auth");
+        return Starting();
+    }
+
+    /// <summary>Returns the outcome for a client that is not let in: it may try again if the node cannot know its users yet.</summary>
+    public Login Starting() =>
+        node is not null && !Now.IsKnown && !IsOpen && tokens.Count == 0 && !TakesCertificates
+            ? Login.Later("The node is starting, and does not know the cluster's users yet. Try again in a moment.")
+            : default;
+
+    /// <summary>Notes the refusal of a stranger, if it has shown a certificate.</summary>
+    public void RefuseCertificate(Caller stranger)
+    {
+        if (stranger.Identity is { IsProved: true, Session: null })
+        {
+            var entry = stranger.Entry("auth", "refused") with { Detail = "a certificate" };
+            Refuse(User.IsName(entry.User) ? entry : entry with { User = "?" }, "auth", "auth");
+        }
+    }
+
+    /// <summary>Notes a refusal, for the audit log and for <c>ACL LOG</c>.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="reason">The kind of right that is missing: <c>auth</c>, <c>command</c>, <c>key</c> or <c>channel</c>.</param>
+    /// <param name="what">The command, key or channel that was refused.</param>
+    /// <param name="context">The place of a Redis command: <c>toplevel</c>, <c>multi</c> or <c>lua</c>.</param>
+    public void Refuse(AuditEntry entry, string reason, string what, string context = "toplevel")
+    {
+        node?.Audit.Add(entry);
+        Refusals.Add(new Refusal(reason, context, what, entry.User), entry.Address);
+    }
+
+    // A subject with several common names, or none, is no user's.
+    private static string CommonNameOf(X509Certificate2 certificate) =>
+        certificate
+            .SubjectName.EnumerateRelativeDistinguishedNames()
+            .Where(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")
+            .ToList()
+            is [var only]
+            ? only.GetSingleElementValue() ?? ""
+            : "";
+
+    private bool IsDue(Origin origin)
+    {
+        lock (_noted)
+        {
+            if (_noted.TryGetValue((origin.Host, origin.Door), out var last) && time.GetElapsedTime(last) < BetweenNotes)
+            {
+                return false;
+            }
+
+            if (_noted.Count >= NotedMax)
+            {
+                _noted.Clear();
+            }
+
+            _noted[(origin.Host, origin.Door)] = time.GetTimestamp();
+            return true;
+        }
+    }
+}
+
+/// <summary>The outcome of a log-in; <c>default</c> for a wrong name or secret.</summary>
+/// <param name="Caller">The caller; null if the client is not let in.</param>
+/// <param name="Delay">The reason why the same log-in may succeed later, in sentences; null if it will not.</param>
+internal readonly record struct Login(Caller? Caller, string? Delay)
+{
+    /// <summary>Returns the outcome of a log-in that may succeed later.</summary>
+    public static Login Later(string reason) => new(null, reason);
 }

@@ -1,11 +1,12 @@
 using System.Buffers.Text;
 using System.Text;
+using Toystore.Core.Access;
 
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// The token in an <c>Authorization</c> header: <c>Bearer TOKEN</c> (RFC 6750), or <c>Basic</c> with any name and the token as its password
-/// (RFC 7617), which is the form that browsers support.
+/// The credential in an <c>Authorization</c> header: <c>Bearer TOKEN</c> or <c>Bearer NAME:SECRET</c> (RFC 6750), or <c>Basic</c> with a
+/// name and a secret (RFC 7617). A token is valid under any name, since browsers ask for one.
 /// </summary>
 internal static class HttpCredential
 {
@@ -13,29 +14,33 @@ internal static class HttpCredential
     private const string Basic = "Basic ";
     private const int BytesMax = 1024;
 
-    /// <summary>True if a header contains one of the node's tokens.</summary>
-    public static bool IsAdmitted(string? header, DoorAccess access)
+    /// <summary>Logs in the client that has sent a header.</summary>
+    public static ValueTask<Login> LogInAsync(string header, DoorAccess access, Origin origin)
     {
         Span<byte> bytes = stackalloc byte[BytesMax];
-        if (header is null || header.Length > BytesMax || !Encoding.ASCII.TryGetBytes(header, bytes, out var length))
+        if (!Encoding.ASCII.TryGetBytes(header, bytes, out var length))
         {
-            return false;
+            return default;
         }
 
         if (header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
         {
-            return access.Admits(bytes[Bearer.Length..length]);
+            return LogInAsync(bytes[Bearer.Length..length], mayLackName: true, access, origin);
         }
 
-        if (
-            !header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)
-            || Base64.DecodeFromUtf8InPlace(bytes[Basic.Length..length], out var decoded) != System.Buffers.OperationStatus.Done
-        )
-        {
-            return false;
-        }
+        return
+            header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)
+            && Base64.DecodeFromUtf8InPlace(bytes[Basic.Length..length], out var decoded) == System.Buffers.OperationStatus.Done
+            ? LogInAsync(bytes.Slice(Basic.Length, decoded), mayLackName: false, access, origin)
+            : default;
+    }
 
-        var nameAndPassword = bytes.Slice(Basic.Length, decoded);
-        return nameAndPassword.IndexOf((byte)':') is >= 0 and var colon && access.Admits(nameAndPassword[(colon + 1)..]);
+    private static ValueTask<Login> LogInAsync(ReadOnlySpan<byte> given, bool mayLackName, DoorAccess access, Origin origin)
+    {
+        var colon = given.IndexOf((byte)':');
+        var secret = given[(colon + 1)..];
+        return colon < 0 && !mayLackName ? default
+            : access.HasToken(mayLackName ? given : secret) ? new(new Login(access.OfToken(origin), null))
+            : access.LogInAsync(colon > 0 ? Encoding.Latin1.GetString(given[..colon]) : User.Default, secret.ToArray(), origin);
     }
 }

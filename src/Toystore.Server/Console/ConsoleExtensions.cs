@@ -34,17 +34,26 @@ public static class ConsoleExtensions
         services.AddMudServices(mud => mud.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ClusterFeed>();
+        services.TryAddScoped<Visitor>();
         return services;
     }
 
     /// <summary>
     /// Serves the console at <c>/console</c>. Everything that it shows comes from this node, nothing from other hosts. Requires
     /// <see cref="AddToystoreConsole"/>, and a node or another <see cref="IToystore"/> and <see cref="IClusterView"/>. Call it before
-    /// <c>UseToystoreHttp</c>, which takes all paths.
+    /// <c>UseToystoreHttp</c>, which takes all paths. Once the cluster has a user, visitors have to log in, unless
+    /// <see cref="HttpDoorOptions.TrustsClients"/> is set.
     /// </summary>
     public static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
+        return app.UseToystoreConsole(app.ApplicationServices.GetService<HttpDoorOptions>() ?? new HttpDoorOptions());
+    }
+
+    /// <summary>Serves the console with options other than the application's.</summary>
+    internal static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app, HttpDoorOptions options)
+    {
+        var passage = new AccessPassage(options.Access ?? app.ApplicationServices.HostedAccess(options.TrustsClients), "console");
 
         // The console has a pipeline of its own, so that requests for keys do not pay for the routing of pages.
         var pages = new ApplicationBuilder(app.ApplicationServices);
@@ -55,24 +64,50 @@ public static class ConsoleExtensions
         pages.UseEndpoints(static endpoints => endpoints.MapRazorComponents<Document>().AddInteractiveServerRenderMode());
         var console = pages.Build();
         return app.Use(next =>
-            context => context.Request.Path.StartsWithSegments(Prefix, out var rest) ? ServeAsync(console, context, rest) : next(context)
+            context =>
+                context.Request.Path.StartsWithSegments(Prefix, out var rest) ? AdmitAsync(console, passage, context, rest) : next(context)
         );
     }
 
-    private static async Task ServeAsync(RequestDelegate console, HttpContext context, PathString rest)
+    private static async Task AdmitAsync(RequestDelegate console, AccessPassage passage, HttpContext context, PathString rest)
     {
-        if (!rest.HasValue)
-        {
-            context.Response.Redirect(context.Request.PathBase + Prefix + "/");
-            return;
-        }
-
         if (ForeignPage.Sent(context.Request)) // the connection that a page opens can do everything that the page can
         {
             await Answer.Problem(context, Problem.CrossSite);
             return;
         }
 
+        var hasForm = passage.Access is { TrustsAll: false, Now.Section.IsEnforced: true };
+        if (hasForm && LoginPage.IsSent(context.Request))
+        {
+            await LoginPage.TakeAsync(context, passage.Access, passage.OriginOf(context));
+            return;
+        }
+
+        var (caller, problem) = await passage.IdentifyAsync(context);
+        if (caller is null)
+        {
+            // A browser that sends a wrong header by itself would never get past the form, so it is asked for another header.
+            var showsForm = hasForm && problem == Problem.Stranger && context.Request.Headers.Authorization.Count == 0;
+            await (showsForm ? LoginPage.ShowAsync(context) : AccessPassage.RefuseAsync(context, problem!));
+        }
+        else if (caller.Permit?.May(GuardedCluster.Info) != true)
+        {
+            await LoginPage.ShowAsync(context, $"{caller.Name} lacks the right 'info', which the console needs.", isKnown: true);
+        }
+        else if (!rest.HasValue)
+        {
+            context.Response.Redirect(context.Request.PathBase + Prefix + "/");
+        }
+        else
+        {
+            Visitor.Carry(context, caller);
+            await ServeAsync(console, context, rest);
+        }
+    }
+
+    private static async Task ServeAsync(RequestDelegate console, HttpContext context, PathString rest)
+    {
         await Task.Yield(); // rendering a page takes long, and this may be the thread that reads the bytes of all other connections
         var others = string.Join(' ', await OtherNodes.FindAsync(context));
         (context.Request.PathBase, context.Request.Path) = (context.Request.PathBase + Prefix, rest);

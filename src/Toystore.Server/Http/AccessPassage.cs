@@ -5,40 +5,78 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Http;
 
 /// <summary>
-/// The first middleware of every HTTP request, which passes on the requests of admitted clients. Health checks need no token, because the
-/// programs that watch a node have none. On a node without authentication, which only its own machine can reach, the <c>Host</c> header
-/// must name that machine: a site could otherwise point its own name at this machine, and its pages could read here (DNS rebinding).
+/// The step of every HTTP request that finds out who asks: by its <c>Authorization</c> header, its cookie or its certificate, in this
+/// order. Where a client need not say who it is, which only the node's own machine can reach, the <c>Host</c> header must name that
+/// machine: a site could otherwise point its own name at this machine, and its pages could read here (DNS rebinding).
 /// </summary>
-internal sealed class AccessPassage(DoorAccess? access, RequestDelegate next)
+/// <param name="access">The access control.</param>
+/// <param name="door">The name of the door in the audit log.</param>
+internal sealed class AccessPassage(DoorAccess access, string door)
 {
     // Programs use the first scheme, browsers support the second.
     private static readonly string[] Challenges =
     [
         "Bearer realm=\"Toystore\"",
-        "Basic realm=\"Toystore: any name, and the token as the password\", charset=\"UTF-8\"",
+        "Basic realm=\"Toystore: a user and its secret, or any name and the token\", charset=\"UTF-8\"",
     ];
 
     private string? _host; // the last host that was accepted
 
-    public Task InvokeAsync(HttpContext context) =>
-        IsAboutHealth(context) ? next(context)
-        : access is null
-            ? IsForHere(context.Request.Headers.Host) ? next(context)
-                : Answer.Problem(context, Problem.WrongHost).AsTask()
-        : context.Connection.ClientCertificate is not null || HttpCredential.IsAdmitted(context.Request.Headers.Authorization, access)
-            ? next(context)
-        : RefuseAsync(context);
+    /// <summary>The access control.</summary>
+    public DoorAccess Access => access;
 
-    // Some doors go by the target as it was sent, others by the path that the web server has made of it. For the former,
-    // /health/../console/ is about health; for the latter, it is the console. So both must agree.
-    private static bool IsAboutHealth(HttpContext context) =>
-        context.Request.Path.StartsWithSegments("/health") && Target.Of(context).Path.StartsWith("/health/", StringComparison.Ordinal);
-
-    private static Task RefuseAsync(HttpContext context)
+    /// <summary>Answers a request with the problem for which it is not let in.</summary>
+    public static ValueTask RefuseAsync(HttpContext context, Problem problem)
     {
-        context.Response.Headers.WWWAuthenticate = Challenges;
-        return Answer.Problem(context, Problem.Stranger).AsTask();
+        if (problem == Problem.Stranger)
+        {
+            context.Response.Headers.WWWAuthenticate = Challenges;
+        }
+
+        return Answer.Problem(context, problem);
     }
+
+    /// <summary>Returns the origin of a request.</summary>
+    public Origin OriginOf(HttpContext context) =>
+        new(door, context.Connection.RemoteIpAddress, context.Connection.RemotePort, context.Request.IsHttps || FromHere.IsDirect(context));
+
+    /// <summary>Returns the caller of a request, or else the problem for which it is not let in.</summary>
+    public ValueTask<(Caller? Caller, Problem? Problem)> IdentifyAsync(HttpContext context)
+    {
+        // An open node ignores the header, and so does an application that asks for itself: it may be meant for a proxy, or for that.
+        var (origin, header) = (OriginOf(context), context.Request.Headers.Authorization);
+        return header.Count == 0 || access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced)
+            ? new(WithoutSecret(context, origin))
+            : LogInAsync(context, origin, header.ToString());
+    }
+
+    private async ValueTask<(Caller?, Problem?)> LogInAsync(HttpContext context, Origin origin, string header) =>
+        await HttpCredential.LogInAsync(header, access, origin) switch
+        {
+            ({ } caller, _) => Checked(context, caller),
+            (_, { } delay) => (null, Problem.Later(delay)),
+            _ => access.Now.Section.IsEnforced ? (null, Problem.Stranger) : WithoutSecret(context, origin),
+        };
+
+    private (Caller?, Problem?) WithoutSecret(HttpContext context, Origin origin)
+    {
+        var caller =
+            !access.TrustsAll && SessionCookie.Read(context.Request, access) is { } identity
+                ? new Caller(access, identity, origin)
+                : access.Of(origin, context.Connection.ClientCertificate);
+        if (caller.IsIn)
+        {
+            return Checked(context, caller);
+        }
+
+        access.RefuseCertificate(caller);
+        return (null, access.Starting().Delay is { } delay ? Problem.Later(delay) : Problem.Stranger);
+    }
+
+    private (Caller?, Problem?) Checked(HttpContext context, Caller caller) =>
+        !access.ChecksHost || caller.Identity.IsProved || IsForHere(context.Request.Headers.Host)
+            ? (caller, null)
+            : (null, Problem.WrongHost);
 
     private bool IsForHere(string? host)
     {

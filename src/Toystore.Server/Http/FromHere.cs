@@ -13,13 +13,24 @@ internal static class FromHere
     private static readonly string[] OfBrowsers = ["Origin", "Sec-Fetch-Site"];
 
     /// <summary>True if a client on the node's own machine made the request, and it was no browser.</summary>
-    public static bool Is(HttpContext context)
+    public static bool Is(HttpContext context) => IsDirect(context) && !HasAny(context.Request.Headers, OfBrowsers);
+
+    /// <summary>True if a client on the node's own machine made the request, which may be a browser.</summary>
+    public static bool IsDirect(HttpContext context) =>
+        IsOwn(context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) && !HasAny(context.Request.Headers, Passed);
+
+    private static bool IsOwn(IPAddress? from, IPAddress? to) => from is not null && (IPAddress.IsLoopback(from) || from.Equals(to));
+
+    private static bool HasAny(IHeaderDictionary headers, string[] names)
     {
-        var (from, to) = (context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress);
-        var headers = context.Request.Headers;
-        return from is not null
-            && (IPAddress.IsLoopback(from) || from.Equals(to))
-            && !Array.Exists(Passed, headers.ContainsKey)
-            && !Array.Exists(OfBrowsers, headers.ContainsKey);
+        foreach (var name in names)
+        {
+            if (headers.ContainsKey(name))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 }

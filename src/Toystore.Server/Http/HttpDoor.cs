@@ -1,8 +1,11 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Toystore.Server.Access;
+using Toystore.Tasks;
 
 namespace Toystore.Server.Http;
 
@@ -13,32 +16,20 @@ namespace Toystore.Server.Http;
 /// </summary>
 internal sealed class HttpDoor(
     IToystore store,
-    IClusterView cluster,
-    IClusterKeys? keys,
-    IClusterTopology? topology,
-    IClusterChanges? changes,
-    IClusterInspection? inspection,
+    ClusterServices cluster,
     INodeHealth? health,
-    INodeDrain? drain,
+    DoorAccess access,
     HttpDoorOptions options,
     ValueRooms rooms,
     TimeProvider time,
     ILogger logger
 )
 {
+    private const string Exporter = "toystore-export"; // the User-Agent of `toystore export`
+
+    private readonly AccessPassage _passage = new(access, "http");
     private readonly KeyRoutes _keys = new(store, options, rooms, time);
-    private readonly CollectionRoutes _collections = new(store, options, rooms);
-    private readonly ListRoute _list = new(store);
-    private readonly ClusterRoutes _cluster = new(
-        cluster,
-        keys is null ? null : new ClusterKeyRoutes(keys, options),
-        topology is null ? null : new TopologyRoutes(topology, options),
-        changes is null ? null : new ChangeRoutes(changes, options),
-        inspection is null ? null : new InspectionRoutes(inspection)
-    );
-    private readonly NodeRoutes _node = new(drain);
     private readonly HealthRoutes _health = new(health);
-    private readonly OriginalRoutes _original = new(store, options, rooms);
     private readonly CopiesHeader? _copies = health is null ? null : new CopiesHeader(health);
 
     /// <summary>Answers a request, or hands it to <paramref name="next"/> if its path does not belong to this API.</summary>
@@ -66,25 +57,17 @@ internal sealed class HttpDoor(
         {
             handling = Answer.Problem(context, Problem.CrossSite);
         }
-        else if (path.StartsWith("/v1/", StringComparison.Ordinal))
-        {
-            handling = Versioned(context, target, path[4..]);
-        }
         else if (path.StartsWith("/health/", StringComparison.Ordinal))
         {
-            handling = _health.Handle(context, path[8..]);
+            handling = _health.Handle(context, path[8..]); // the programs that watch a node have no secret
         }
-        else if (options.Metrics is { } metrics && path is "/metrics")
+        else if (
+            path.StartsWith("/v1/", StringComparison.Ordinal)
+            || (options.Metrics is not null && path is "/metrics")
+            || (options.OriginalRoutes && context.GetEndpoint() is null)
+        )
         {
-            handling =
-                HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)
-                    ? new ValueTask(metrics(context))
-                    : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
-        }
-        else if (options.OriginalRoutes && context.GetEndpoint() is null)
-        {
-            _copies?.Set(context.Response);
-            handling = _original.Handle(context, path);
+            handling = AdmitAsync(context, target);
         }
         else
         {
@@ -94,40 +77,99 @@ internal sealed class HttpDoor(
         return handling.IsCompletedSuccessfully ? Completed(handling) : Guard(context, handling);
     }
 
-    private ValueTask Versioned(HttpContext context, Target target, ReadOnlySpan<char> path)
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask AdmitAsync(HttpContext context, Target target)
     {
-        if (path.StartsWith("keys", StringComparison.Ordinal))
-        {
-            if (path.Length == 4)
-            {
-                _copies?.Set(context.Response);
-                return _list.Handle(context, target);
-            }
+        var (caller, problem) = await _passage.IdentifyAsync(context);
+        await (caller is null ? AccessPassage.RefuseAsync(context, problem!) : Route(context, target, caller));
+    }
 
-            if (path[4] == '/')
-            {
-                _copies?.Set(context.Response);
-                return _keys.Handle(context, target, path[5..]);
-            }
+    // Routes get the store and the cluster only through their caller, so none can forget to ask for a right.
+    private ValueTask Route(HttpContext context, Target target, Caller caller)
+    {
+        var path = target.Path;
+        if (path.StartsWith("/v1/", StringComparison.Ordinal))
+        {
+            return Versioned(context, target, path[4..], caller);
+        }
+
+        if (options.Metrics is { } metrics && path is "/metrics")
+        {
+            caller.Require(GuardedCluster.Info);
+            return HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)
+                ? new ValueTask(metrics(context))
+                : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
+        }
+
+        return new OriginalRoutes(StoreOf(caller, context), options, rooms).Handle(context, path);
+    }
+
+    private ValueTask Versioned(HttpContext context, Target target, ReadOnlySpan<char> path, Caller caller)
+    {
+        if (path.StartsWith("keys/", StringComparison.Ordinal))
+        {
+            var its = StoreOf(caller, context);
+            return (its == store ? _keys : new KeyRoutes(its, options, rooms, time)).Handle(context, target, path[5..]);
+        }
+
+        if (path is "keys")
+        {
+            NoteExport(context, caller);
+            return new ListRoute(StoreOf(caller, context)).Handle(context, target);
         }
 
         if (path.StartsWith("collections/", StringComparison.Ordinal))
         {
-            _copies?.Set(context.Response);
-            return _collections.Handle(context, target, path[12..]);
+            return new CollectionRoutes(StoreOf(caller, context), options, rooms).Handle(context, target, path[12..]);
         }
 
-        if (path.StartsWith("cluster/", StringComparison.Ordinal))
+        var guarded = new GuardedCluster(cluster, caller);
+        return path.StartsWith("cluster/", StringComparison.Ordinal)
+                ? ClusterRoutesOf(guarded, caller, context).Handle(context, target, path[8..])
+            : path.StartsWith("node/", StringComparison.Ordinal)
+                ? new NodeRoutes(cluster.Drain is null ? null : guarded).Handle(context, path[5..])
+            : path.StartsWith("access/", StringComparison.Ordinal) && cluster.Node is not null
+                ? new AccessRoutes(guarded, caller).Handle(context, path[7..])
+            : path is "openapi.json" ? Page.OpenApi.Handle(context)
+            : Answer.Problem(context, Problem.NoSuchPath);
+    }
+
+    // A node without a topology may learn of users while it waits for the body of a request.
+    private IToystore StoreOf(Caller caller, HttpContext context)
+    {
+        _copies?.Set(context.Response);
+        return caller.IsUnchecked && (access.Node is null || access.Now.IsKnown) ? store : new GuardedStore(store, caller, throws: true);
+    }
+
+    // A client that has proved who it is may change the cluster from another machine, and over TLS also its keys.
+    private ClusterRoutes ClusterRoutesOf(GuardedCluster guarded, Caller caller, HttpContext context)
+    {
+        var its = options with
         {
-            return _cluster.Handle(context, target, path[8..]);
-        }
+            ChangesFromElsewhere = options.ChangesFromElsewhere || caller.Identity.IsProved,
+            KeysFromElsewhere = options.KeysFromElsewhere || (caller.Identity.IsProved && context.Request.IsHttps),
+        };
+        return new ClusterRoutes(
+            guarded,
+            cluster.Keys is null ? null : new ClusterKeyRoutes(guarded, its),
+            cluster.Topology is null ? null : new TopologyRoutes(guarded, its),
+            cluster.Changes is null ? null : new ChangeRoutes(guarded, its),
+            cluster.Inspection is null ? null : new InspectionRoutes(guarded)
+        );
+    }
 
-        if (path.StartsWith("node/", StringComparison.Ordinal))
+    private static void NoteExport(HttpContext context, Caller caller)
+    {
+        var request = context.Request;
+        if (request.Headers.UserAgent == Exporter && string.IsNullOrEmpty(request.Query["after"]))
         {
-            return _node.Handle(context, path[5..]);
+            caller.Require(GuardedStore.Scan);
+            var prefix = Encoding.UTF8.GetBytes(request.Query["prefix"].ToString());
+            if (!caller.Log(caller.Entry(GuardedStore.Scan, "allowed", prefix) with { Detail = "export" }))
+            {
+                throw NotAllowedException.Unlogged();
+            }
         }
-
-        return path.SequenceEqual("openapi.json") ? Page.OpenApi.Handle(context) : Answer.Problem(context, Problem.NoSuchPath);
     }
 
     private static Task Completed(ValueTask handling)
@@ -141,6 +183,10 @@ internal sealed class HttpDoor(
         try
         {
             await handling;
+        }
+        catch (NotAllowedException refusal) when (!context.Response.HasStarted)
+        {
+            await Answer.Problem(context, refusal.IsUnlogged ? Problem.Later(refusal.Message) : Problem.NotAllowed(refusal.Message));
         }
         catch (BadHttpRequestException exception) when (!context.Response.HasStarted)
         {

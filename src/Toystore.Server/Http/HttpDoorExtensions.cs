@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
 
@@ -33,13 +34,9 @@ public static class HttpDoorExtensions
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         var door = new HttpDoor(
             services.StoreForDoors(),
-            services.GetRequiredService<IClusterView>(),
-            services.GetService<IClusterKeys>(),
-            services.GetService<IClusterTopology>(),
-            services.GetService<IClusterChanges>(),
-            services.GetService<IClusterInspection>(),
+            ClusterServices.Of(services),
             services.GetService<INodeHealth>(),
-            services.GetService<INodeDrain>(),
+            options.Access ?? services.HostedAccess(options.TrustsClients),
             options,
             options.Rooms ?? new ValueRooms(options.BodiesBytesMax, time),
             time,

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Toystore.Node.Runtime;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
 
@@ -34,6 +35,15 @@ public sealed record HttpDoorOptions
     /// behind a proxy that authenticates clients.
     /// </summary>
     public bool ChangesFromElsewhere { get; init; }
+
+    /// <summary>
+    /// True if the application decides who gets to this API and to the console, so that every client may do everything. False by default:
+    /// once the cluster has a user, clients have to say who they are.
+    /// </summary>
+    public bool TrustsClients { get; init; }
+
+    /// <summary>The access control; null for that of an application which has no tokens.</summary>
+    internal DoorAccess? Access { get; init; }
 
     /// <summary>True if <c>GET /{key}</c> and <c>POST /</c> work as in the first Toystore, which is the default.</summary>
     public bool OriginalRoutes { get; init; } = true;

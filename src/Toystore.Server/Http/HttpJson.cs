@@ -32,5 +32,11 @@ internal sealed record ProblemDocument(
 [JsonSerializable(typeof(ChangeReport))]
 [JsonSerializable(typeof(MovesReport))]
 [JsonSerializable(typeof(DrainReport))]
+[JsonSerializable(typeof(UsersReport))]
+[JsonSerializable(typeof(UserOrder))]
+[JsonSerializable(typeof(UserChangeReport))]
+[JsonSerializable(typeof(RightReport))]
+[JsonSerializable(typeof(AuditReport))]
+[JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(string))]
 internal sealed partial class HttpJson : JsonSerializerContext;

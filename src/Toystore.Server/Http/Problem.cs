@@ -55,7 +55,7 @@ internal sealed class Problem(string name, int status, string title, string deta
         "unauthorized",
         401,
         "Nobody knows who asks",
-        "Send a token of the node: 'Authorization: Bearer TOKEN', or in a browser any name and the token as the password; for toystore, put it into TOYSTORE_TOKEN. A certificate that the node trusts does as well."
+        "Send a user's name and secret ('Authorization: Bearer NAME:SECRET', or Basic), or a token of the node ('Authorization: Bearer TOKEN'); for toystore, put them into TOYSTORE_USER and TOYSTORE_SECRET, or into TOYSTORE_TOKEN. A certificate that the node trusts does as well."
     );
 
     public static readonly Problem WrongHost = new(
@@ -111,6 +111,13 @@ internal sealed class Problem(string name, int status, string title, string deta
     public bool ClosesConnection { get; private init; }
 
     public static Problem Invalid(string detail) => new("invalid", 400, "The request makes no sense", detail);
+
+    public static Problem NotAllowed(string detail) => new("not-allowed", 403, "The user lacks a right", detail);
+
+    public static Problem UsersUnchanged(string detail) => new("users-unchanged", 409, "The users are not known to be changed", detail);
+
+    /// <summary>Returns the problem of a request that cannot be judged or logged now. Nothing was done.</summary>
+    public static Problem Later(string detail) => new("unavailable", 503, "The request cannot be let in now", detail) { RetryAfter = "1" };
 
     public static Problem WrongType(string detail) => new("wrong-type", 409, "The key holds something else", detail);
 

@@ -68,12 +68,12 @@ internal sealed class ClientCommand(Connections connections)
     private string Line(RespSession session) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db=0 sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} cmd={session.LastCommand} user=default redir=-1 resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
+            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db=0 sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} cmd={session.LastCommand} user={session.Caller.Name} redir=-1 resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
         );
 
     private static string FlagOf(RespSession session) =>
         session.Transaction is not null ? "x"
-        : session.IsBlocked ? "b"
+        : session.Blocked is not null ? "b"
         : Listens(session) ? "P"
         : "N";
 
@@ -154,6 +154,9 @@ internal sealed class ClientCommand(Connections connections)
                     return new Reply.Error("ERR client-id should be greater than 0");
                 case "ADDR":
                     wanted.Add(each => each.Address == value);
+                    break;
+                case "USER":
+                    wanted.Add(each => each.IsAdmitted && each.Caller.Name == value);
                     break;
                 case "TYPE":
                     if (IsType(request, at + 1, out var isOfType) is { } problem)

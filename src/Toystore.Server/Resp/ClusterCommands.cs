@@ -57,7 +57,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
                 return request.TryKey(2, out var key) ? new Reply.Integer(Slot.Of(key).Index) : Reply.Zero;
             case "COUNTKEYSINSLOT" when words == 3:
                 return TrySlot(request, out var counted) is { } bad ? bad
-                    : await keyspace.InSlotAsync(counted, int.MaxValue) is { } all ? new Reply.Integer(all.Count)
+                    : await keyspace.InSlotAsync(session, counted, int.MaxValue) is { } all ? new Reply.Integer(all.Count)
                     : KeyspaceCommands.Unavailable;
             case "GETKEYSINSLOT" when words == 4:
                 if (TrySlot(request, out var slot) is { } wrong)
@@ -66,7 +66,8 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
                 }
 
                 return !request.TryInteger(3, out var most) || most < 0 ? new Reply.Error("ERR Invalid number of keys")
-                    : await keyspace.InSlotAsync(slot, (int)Math.Min(most, int.MaxValue)) is { } some ? KeyspaceCommands.Shown(some)
+                    : await keyspace.InSlotAsync(session, slot, (int)Math.Min(most, int.MaxValue)) is { } some
+                        ? KeyspaceCommands.Shown(some)
                     : KeyspaceCommands.Unavailable;
             case "SLOTS" or "SHARDS" or "NODES" or "INFO" or "MYID" or "KEYSLOT" or "COUNTKEYSINSLOT" or "GETKEYSINSLOT":
                 return Errors.Arity($"cluster|{verb}");

@@ -1,4 +1,4 @@
-using System.Text;
+using Toystore.Core.Access;
 using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
@@ -12,6 +12,12 @@ internal delegate ValueTask<Reply> CommandAction(RespSession session, RespReques
 /// <param name="RunAsync">The action that runs a request.</param>
 internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
 {
+    /// <summary>The right that the command needs. A command that the table of rights lacks cannot be created.</summary>
+    public Right Right { get; } = Rights.Of(Name is "post" or "host:" ? "quit" : Name);
+
+    /// <summary>True if the command runs a script, whose commands need rights of their own.</summary>
+    public bool IsScript { get; } = Name.StartsWith("eval", StringComparison.Ordinal);
+
     /// <summary>True if the command changes keys.</summary>
     public bool Writes { get; init; }
 
@@ -33,7 +39,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     public bool IsForListeners { get; init; }
 
     /// <summary>True if clients may use the command before they have authenticated.</summary>
-    public bool IsForStrangers { get; init; }
+    public bool IsForStrangers => Right.IsFree;
 
     /// <summary>True if the command runs at once between <c>MULTI</c> and <c>EXEC</c>, where all other commands are queued.</summary>
     public bool IsForTransactions { get; init; }
@@ -72,20 +78,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     public int KeyStep { get; init; } = 1;
 
     /// <summary>Returns the name of a request for this command, including a subcommand: <c>get</c>, <c>client|list</c>.</summary>
-    public string NameOf(RespRequest request)
-    {
-        for (var i = 0; i < Subcommands.Count && request.Count > 1; i++)
-        {
-            var usage = Subcommands[i].Usage;
-            var word = usage.AsSpan(0, usage.IndexOf(' ', StringComparison.Ordinal) is > 0 and var end ? end : usage.Length);
-            if (Ascii.EqualsIgnoreCase(request[1].Span, word))
-            {
-                return $"{Name}|{word.ToString().ToLowerInvariant()}";
-            }
-        }
-
-        return Name;
-    }
+    public string NameOf(RespRequest request) => Right.Subcommands.Length == 0 ? Name : Right.For(request).Name;
 
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;

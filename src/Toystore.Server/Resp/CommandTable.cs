@@ -11,7 +11,7 @@ internal sealed class CommandTable
 
     // The commands of Redis 7.0 that are not here.
     private static readonly FrozenSet<string> Lacking = (
-        "acl bgrewriteaof bgsave debug dump failover fcall fcall_ro function lastsave lolwut migrate module monitor move pfdebug pfselftest "
+        "bgrewriteaof bgsave debug dump failover fcall fcall_ro function lastsave lolwut migrate module monitor move pfdebug pfselftest "
         + "psync replconf replicaof restore restore-asking role save shutdown slaveof swapdb sync wait"
     )
         .Split(' ')

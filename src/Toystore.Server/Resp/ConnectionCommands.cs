@@ -1,12 +1,12 @@
+using Toystore.Core.Access;
 using Toystore.Node.Commands;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>Commands that concern the connection itself.</summary>
-internal sealed class ConnectionCommands(Connections connections, DoorAccess? access, string version)
+internal sealed class ConnectionCommands(Connections connections, DoorAccess access, string version)
 {
-    private static ReadOnlySpan<byte> OnlyUser => "default"u8;
     private const string OnlyOneDatabase = "ERR DB index is out of range";
 
     public IEnumerable<Command> All =>
@@ -18,18 +18,11 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
                     : new Reply.Simple("PONG")
                 )) { IsForListeners = true },
             new("echo", 2, (_, request) => Now(Copy(request, 1))),
-            Alone("hello", -1, Hello) with
-            {
-                IsForStrangers = true,
-            },
-            Alone("auth", -2, Authenticate) with
-            {
-                IsForStrangers = true,
-            },
+            new("hello", -1, HelloAsync) { IsAlone = true, IgnoresPauses = true },
+            new("auth", -2, AuthenticateAsync) { IsAlone = true, IgnoresPauses = true },
             Alone("quit", -1, Quit) with
             {
                 IsForListeners = true,
-                IsForStrangers = true,
                 IsForTransactions = true,
             },
             Alone("select", 2, (_, request) => !request.TryInteger(1, out var database) ? Errors.NotAnInteger
@@ -38,7 +31,6 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
             Alone("reset", 1, Reset) with
             {
                 IsForListeners = true,
-                IsForStrangers = true,
                 IsForTransactions = true,
             },
             Alone("client", -2, new ClientCommand(connections).Run) with
@@ -50,7 +42,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
                     ("ID", "Return the number of this connection."),
                     ("INFO", "Return what is known of this connection."),
                     ("KILL <ip:port>", "Close the connection from this address."),
-                    ("KILL <option> <value> [...]", "Close connections by ID, ADDR or TYPE; SKIPME no for this one, too."),
+                    ("KILL <option> <value> [...]", "Close connections by ID, ADDR, TYPE or USER; SKIPME no for this one, too."),
                     ("LIST [TYPE <type> | ID <id> [...]]", "Return what is known of the connections of this node."),
                     ("NO-EVICT (ON|OFF)", "Return OK: no connection is closed to save memory."),
                     ("NO-TOUCH (ON|OFF)", "Return OK: reads change nothing that is known of a key."),
@@ -68,12 +60,10 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
             // the name of the person who looks at the page.
             Alone("post", -1, Leave) with
             {
-                IsForStrangers = true,
                 IsForTransactions = true,
             },
             Alone("host:", -1, Leave) with
             {
-                IsForStrangers = true,
                 IsForTransactions = true,
             },
         ];
@@ -90,6 +80,8 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
             "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
         );
 
+    private bool AsksNobody => access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced);
+
     private static Command Alone(string name, int arity, Func<RespSession, RespRequest, Reply> run) =>
         new(name, arity, (session, request) => Now(run(session, request))) { IsAlone = true, IgnoresPauses = true };
 
@@ -97,23 +89,28 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
 
     private static Reply.Bulk Copy(RespRequest request, int index) => new(request[index]);
 
-    // Takes a password alone, or after the name of the only user.
-    private Reply Authenticate(RespSession session, RespRequest request) =>
+    // Takes a token or a password alone, or after the name of a user.
+    private async ValueTask<Reply> AuthenticateAsync(RespSession session, RespRequest request) =>
         request.Count > 3 ? Errors.Syntax
-        : access is null && request.Count == 2 ? NoPassword
-        : Admit(session, request, request.Count - 1);
+        : AsksNobody && request.Count == 2 ? NoPassword
+        : await LogInAsync(session, request, request.Count - 1);
 
     // Checks the password at an index. A wrong password does not log out a client that is already admitted.
-    private Reply Admit(RespSession session, RespRequest request, int password)
+    private async ValueTask<Reply> LogInAsync(RespSession session, RespRequest request, int password)
     {
-        var isRight =
-            (password == 1 || request[password - 1].Span.SequenceEqual(OnlyUser))
-            && (access is null || access.Admits(request[password].Span));
-        session.IsAdmitted |= isRight;
-        return isRight ? Reply.Ok : WrongPassword;
+        var (name, origin) = (password == 1 ? User.Default : request.Text(password - 1), session.Caller.Origin);
+        var (caller, delay) =
+            name == User.Default && AsksNobody ? new Login(session.FirstCaller, null)
+            : name is User.Default or User.Token && access.HasToken(request.Word(password)) ? new Login(access.OfToken(origin), null)
+            : await access.LogInAsync(name, request[password], origin);
+        session.Caller = caller ?? session.Caller;
+        session.CloseIfForbidden();
+        return caller is not null ? Reply.Ok
+            : delay is not null ? new Reply.Error($"TRYAGAIN {delay}")
+            : WrongPassword;
     }
 
-    private Reply Hello(RespSession session, RespRequest request)
+    private async ValueTask<Reply> HelloAsync(RespSession session, RespRequest request)
     {
         var wanted = session.Version;
         if (request.Count > 1)
@@ -137,7 +134,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess? ac
             if (request.Is(index, "AUTH"u8) && index + 2 < request.Count)
             {
                 index += 2;
-                if (Admit(session, request, index) is Reply.Error problem)
+                if (await LogInAsync(session, request, index) is Reply.Error problem)
                 {
                     return problem;
                 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
@@ -22,20 +23,16 @@ internal sealed class Connections(TimeProvider time)
     /// <summary>The open connections, oldest first.</summary>
     public IEnumerable<RespSession> All => _open.Values.OrderBy(session => session.Id);
 
-    /// <summary>
-    /// Adds a connection from one address to another. <paramref name="isAdmitted"/> is true if the client need not authenticate.
-    /// </summary>
-    public RespSession Begin(string address, string localAddress, bool isAdmitted)
+    /// <summary>Adds a connection from one address to another.</summary>
+    public RespSession Begin(string address, string localAddress, Caller caller)
     {
         var now = time.GetTimestamp();
-        var session = new RespSession(Interlocked.Increment(ref _last))
+        var session = new RespSession(Interlocked.Increment(ref _last), caller)
         {
             Address = address,
             LocalAddress = localAddress,
             Began = now,
             LastRequest = now,
-            IsAdmittedAnyway = isAdmitted,
-            IsAdmitted = isAdmitted,
         };
         _open[session.Id] = session;
         return session;

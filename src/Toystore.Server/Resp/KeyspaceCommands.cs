@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using Toystore.Core;
+using Toystore.Core.Bytes;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Commands;
-using Toystore.Node.Runtime;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>Commands that go through all keys of the cluster, a page at a time.</summary>
+/// <summary>Commands that go through all keys of the cluster, a page at a time. They show what their caller may read.</summary>
 internal sealed class KeyspaceCommands(IToystore store)
 {
     private const int CountUsual = 10;
@@ -21,7 +22,7 @@ internal sealed class KeyspaceCommands(IToystore store)
             Alone("scan", -2, ScanAsync),
             Alone("keys", 2, KeysAsync),
             Alone("randomkey", 1, RandomAsync),
-            Alone("dbsize", 1, async (_, _) => await CountAsync() is { } size ? new Reply.Integer(size) : Unavailable),
+            Alone("dbsize", 1, async (session, _) => await CountAsync(session) is { } size ? new Reply.Integer(size) : Unavailable),
             Alone("flushall", -1, FlushAsync) with
             {
                 Writes = true,
@@ -36,7 +37,7 @@ internal sealed class KeyspaceCommands(IToystore store)
         new Reply.Error("CLUSTERDOWN For some slots too few owners answered in time. Try again when more nodes are up.");
 
     /// <summary>Returns the number of keys in the cluster; null if too few nodes answer.</summary>
-    public async ValueTask<long?> CountAsync()
+    public async ValueTask<long?> CountAsync(RespSession session)
     {
         var count = 0L;
         var options = new ListOptions
@@ -45,7 +46,7 @@ internal sealed class KeyspaceCommands(IToystore store)
             Counts = true,
             Limit = ListOptions.LimitMax,
         };
-        while (await store.ListAsync(options) is ListOutcome.Page page)
+        while (await ListAsync(session, options) is ListOutcome.Page page)
         {
             // Owners that are still reading their disks after a start cannot count. The keys of all pages are counted then.
             count += page.Count ?? page.Keys.Count;
@@ -61,7 +62,7 @@ internal sealed class KeyspaceCommands(IToystore store)
     }
 
     /// <summary>Returns keys of one slot, at most <paramref name="most"/>; null if too few nodes answer.</summary>
-    public async ValueTask<IReadOnlyList<Key>?> InSlotAsync(Slot slot, int most)
+    public async ValueTask<IReadOnlyList<Key>?> InSlotAsync(RespSession session, Slot slot, int most)
     {
         var found = new List<Key>();
         var options = new ListOptions
@@ -72,7 +73,7 @@ internal sealed class KeyspaceCommands(IToystore store)
         };
         while (found.Count < most)
         {
-            if (await store.ListAsync(options) is not ListOutcome.Page page)
+            if (await ListAsync(session, options) is not ListOutcome.Page page)
             {
                 return null;
             }
@@ -90,6 +91,9 @@ internal sealed class KeyspaceCommands(IToystore store)
     }
 
     private static Command Alone(string name, int arity, CommandAction run) => new(name, arity, run) { IsAlone = true };
+
+    private ValueTask<ListOutcome> ListAsync(RespSession session, ListOptions options) =>
+        ReadableKeys.ListAsync(store, session.Caller, options, CancellationToken.None);
 
     private async ValueTask<Reply> ScanAsync(RespSession session, RespRequest request)
     {
@@ -133,7 +137,8 @@ internal sealed class KeyspaceCommands(IToystore store)
             return new Reply.Array([Reply.Of("0"), Reply.Array.Empty]); // the cursor is not one of Toystore's, so no keys follow
         }
 
-        var outcome = await store.ListAsync(
+        var outcome = await ListAsync(
+            session,
             new ListOptions
             {
                 Policy = ConflictPolicy.LastWriteWins,
@@ -176,6 +181,7 @@ internal sealed class KeyspaceCommands(IToystore store)
         return prefix.Length > Key.BytesMax
             ? Reply.Array.Empty
             : await EachPageAsync(
+                options => ListAsync(session, options),
                 prefix,
                 page =>
                 {
@@ -197,7 +203,8 @@ internal sealed class KeyspaceCommands(IToystore store)
         foreach (var from in new[] { start, default })
         {
             if (
-                await store.ListAsync(
+                await ListAsync(
+                    session,
                     new ListOptions
                     {
                         Policy = ConflictPolicy.LastWriteWins,
@@ -229,18 +236,28 @@ internal sealed class KeyspaceCommands(IToystore store)
             return Errors.Syntax;
         }
 
-        return await EachPageAsync(default, async page =>
+        if (!await session.Caller.KeepAsync(session.Caller.Entry(request.Text(0).ToLowerInvariant(), "ordered")))
         {
-            Reply? problem = null;
-            await Parallel.ForEachAsync(page, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
-                problem = await session.Keys.SetAsync(key, null) ?? problem
-            );
-            return problem;
-        }) ?? Reply.Ok;
+            return new Reply.Error($"TRYAGAIN {NotAllowedException.UnloggedText}");
+        }
+
+        return await EachPageAsync(
+            options => store.ListAsync(options),
+            default,
+            async page =>
+            {
+                Reply? problem = null;
+                await Parallel.ForEachAsync(page, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
+                    problem = await session.Keys.SetAsync(key, null) ?? problem
+                );
+                return problem;
+            }
+        ) ?? Reply.Ok;
     }
 
     // Lists all pages, unless one has a problem, or the listing is given up before the next one.
-    private async ValueTask<Reply?> EachPageAsync(
+    private static async ValueTask<Reply?> EachPageAsync(
+        Func<ListOptions, ValueTask<ListOutcome>> list,
         ReadOnlyMemory<byte> prefix,
         Func<IReadOnlyList<Key>, Task<Reply?>> use,
         Func<bool>? isGivenUp = null
@@ -254,7 +271,7 @@ internal sealed class KeyspaceCommands(IToystore store)
         };
         while (true)
         {
-            if (await store.ListAsync(options) is not ListOutcome.Page page)
+            if (await list(options) is not ListOutcome.Page page)
             {
                 return Unavailable;
             }

@@ -63,6 +63,12 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
                 session.Subscriptions.Add(kind, request[index]);
             }
 
+            // The users may have changed since the request was checked.
+            if (!ReferenceEquals(session.Caller.Permit, session.CheckedUnder))
+            {
+                session.CloseIfForbidden();
+            }
+
             return new ValueTask<Reply>(Reply.Silence.Instance);
         })
         {

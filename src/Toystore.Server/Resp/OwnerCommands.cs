@@ -40,7 +40,12 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             return queued with { RunAsync = (session, request) => anywhere(session.Keys, request), IsQueued = false, Queued = queued };
         }
 
-        return store.WaitsFor is null ? queued : queued with { Waiting = queued with { RunAsync = WaitAsync, IsAlone = true } };
+        return store.WaitsFor is null
+            ? queued
+            : queued with
+            {
+                Waiting = queued with { RunAsync = (session, request) => WaitAsync(session, queued, request), IsAlone = true },
+            };
     }
 
     /// <summary>Runs a command of the store.</summary>
@@ -54,7 +59,9 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         try
         {
             var words = (translate?.Invoke(request) ?? request).Kept();
-            return RunAsync(new Job([words]) { IsStrict = session.ReadsWatched(store, words) });
+            var user = store.Name is "eval" or "eval_ro" ? session.Caller.UserOfScripts() : null;
+            var job = new Job([words]) { IsStrict = session.ReadsWatched(store, words), User = user };
+            return user is null ? RunAsync(job) : RunScriptAsync(session, job);
         }
         catch (CommandException problem)
         {
@@ -62,18 +69,27 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         }
     }
 
-    private async ValueTask<Reply> WaitAsync(RespSession session, RespRequest request)
+    private async ValueTask<Reply> RunScriptAsync(RespSession session, Job job)
     {
-        session.IsBlocked = true;
+        var reply = await RunAsync(job);
+        session.Caller.NoteScriptRefusal(reply);
+        return reply;
+    }
+
+    private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)
+    {
+        var kept = request.Kept();
+        session.Blocked = Tuple.Create(command, kept);
+        session.CloseIfForbidden(); // the users may have changed since the request was checked
         try
         {
             return Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
-                ? await commands.WaitAsync(request.Kept(), session.Ended)
+                ? await commands.WaitAsync(kept, session.Ended)
                 : problem!;
         }
         finally
         {
-            session.IsBlocked = false;
+            session.Blocked = null;
         }
     }
 

@@ -245,11 +245,12 @@ internal sealed partial class RespConnection(
     {
         if (
             batches is null
-            || session is not { IsAdmitted: true, Transaction: null, IsWatching: false, Silence: Silence.None, R: null, W: null }
+            || session is not { Transaction: null, IsWatching: false, Silence: Silence.None, R: null, W: null }
             || _isCut
             || session.IsListening
             || _plain.CommandOf(request) is not { } command
             || !connections.MayBegin(command).IsCompleted
+            || !session.Caller.Passes(command, request)
         )
         {
             return false;
@@ -320,10 +321,17 @@ internal sealed partial class RespConnection(
     private (Command? Command, Reply? Problem) Find(RespRequest request)
     {
         var (command, problem) = commands.Find(request);
-        if (!session.IsAdmitted && command is { IsForStrangers: false })
+        session.CheckedUnder = session.Caller.Permit;
+        if (command is not null && session.Caller.Refusal(command, request, session.Transaction is not null) is { } refusal)
         {
-            command.Calls.Reject();
-            return (null, Errors.Stranger);
+            var open = session.Transaction;
+            if (command.Name == "exec")
+            {
+                session.Transaction = null;
+                session.Watched.Clear();
+            }
+
+            return (null, open?.Refuse(refusal) ?? refusal);
         }
 
         if (session.IsListening && command is { IsForListeners: false })
@@ -335,6 +343,11 @@ internal sealed partial class RespConnection(
         if (session.Transaction is { } transaction && command is not { IsForTransactions: true })
         {
             return (null, command is null ? transaction.Refuse(problem!) : transaction.Add(command, request));
+        }
+
+        if (command is not null && session.Caller.LogUse(command, request) is { } unlogged)
+        {
+            return (null, unlogged);
         }
 
         return (

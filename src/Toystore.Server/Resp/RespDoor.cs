@@ -1,3 +1,4 @@
+using System.Net;
 using System.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -24,7 +25,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly CommandTable _commands;
     private readonly int _valueBytesMax;
     private readonly ValueRooms _rooms;
-    private readonly DoorAccess? _access;
+    private readonly DoorAccess _access;
     private readonly ILogger _logger;
     private readonly SharedBatches? _batches; // null if the store is no node
 
@@ -41,7 +42,7 @@ internal sealed class RespDoor : ConnectionHandler
         _batches = node is null ? null : new SharedBatches(node, time);
         (_valueBytesMax, _access, _rooms) = (
             options.ValueBytesMax,
-            options.Access,
+            options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients },
             options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time)
         );
         (_store, _owners) = (store, new OwnerCommands(node));
@@ -55,6 +56,7 @@ internal sealed class RespDoor : ConnectionHandler
         var messages = new MessageCommands(listeners, () => alone ?? node!.Publisher);
         _commands = new CommandTable([
             .. new ConnectionCommands(_connections, _access, ServerCommands.RedisVersion).All,
+            .. new AclCommand(_access, node, () => _commands!).All,
             .. new TransactionCommands(_owners).All,
             .. _owners.All,
             .. new ScriptCommands(_owners).All,
@@ -64,6 +66,7 @@ internal sealed class RespDoor : ConnectionHandler
             .. new ClusterCommands(cluster, options.Self, keyspace).All,
             .. new ServerCommands(() => _commands!, _connections, _slow, keyspace, time, messages, version).All,
         ]);
+        _access.Node?.Changed += () => _ = ReviewAsync();
     }
 
     /// <summary>The table of all commands that clients can use.</summary>
@@ -73,10 +76,19 @@ internal sealed class RespDoor : ConnectionHandler
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
+        var (tls, from) = (connection.Features.Get<ITlsConnectionFeature>(), connection.RemoteEndPoint as IPEndPoint);
+        var isHere =
+            from is null || IPAddress.IsLoopback(from.Address) || from.Address.Equals((connection.LocalEndPoint as IPEndPoint)?.Address);
+        var caller = _access.Of(new Origin("redis", from?.Address, from?.Port ?? 0, tls is not null || isHere), tls?.ClientCertificate);
+        if (!caller.IsIn)
+        {
+            _access.RefuseCertificate(caller);
+        }
+
         var session = _connections.Begin(
             connection.RemoteEndPoint?.ToString() ?? "?:0",
             connection.LocalEndPoint?.ToString() ?? "?:0",
-            _access is null || connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null
+            caller
         );
         session.Keys = new SessionKeys(session, _store, _owners, _valueBytesMax, _time);
         try
@@ -108,6 +120,23 @@ internal sealed class RespDoor : ConnectionHandler
         finally
         {
             _connections.End(session);
+        }
+    }
+
+    // Leaves the thread that has learned of the users first: it has a topology to put in force.
+    private async Task ReviewAsync()
+    {
+        await Task.Yield();
+        foreach (var session in _connections.All)
+        {
+            try
+            {
+                session.CloseIfForbidden();
+            }
+            catch (Exception end) when (end is ObjectDisposedException or InvalidOperationException)
+            {
+                // the connection has ended meanwhile
+            }
         }
     }
 }

@@ -15,7 +15,13 @@ public sealed record RespDoorOptions
     /// <summary>The memory for large values, if several doors share it; null for memory of the Redis door's own.</summary>
     internal ValueRooms? Rooms { get; init; }
 
-    /// <summary>The access control; null if every client is admitted.</summary>
+    /// <summary>
+    /// True if the application decides who can connect, so that every client may do everything. False by default: once the cluster has a
+    /// user, clients have to say who they are.
+    /// </summary>
+    public bool TrustsClients { get; init; }
+
+    /// <summary>The access control; null for that of an application which has no tokens.</summary>
     internal DoorAccess? Access { get; init; }
 
     /// <summary>Returns the options that fit a node.</summary>

@@ -1,11 +1,15 @@
 using Toystore.Core;
+using Toystore.Core.Access;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>The state of a connection: what the client has said of itself, and how it wants to be served.</summary>
-internal sealed class RespSession(long id)
+/// <param name="id">The number of the connection.</param>
+/// <param name="first">The caller before any <c>AUTH</c>.</param>
+internal sealed class RespSession(long id, Caller first)
 {
     private Dictionary<Key, long?>? _watched;
 
@@ -30,14 +34,20 @@ internal sealed class RespSession(long id)
     /// <summary>The number of copies that a write needs; null for the cluster's setting.</summary>
     public int? W { get; set; }
 
-    /// <summary>True if the client has authenticated, or need not.</summary>
-    public bool IsAdmitted { get; set; }
+    /// <summary>The caller before any <c>AUTH</c>, and after a <c>RESET</c>: that of the client's certificate, or one without a name.</summary>
+    public Caller FirstCaller { get; } = first;
 
-    /// <summary>
-    /// True if the client stays admitted after a <c>RESET</c>, because the node asks for no token, or because the client has shown a
-    /// certificate.
-    /// </summary>
-    public bool IsAdmittedAnyway { get; init; }
+    /// <summary>True if the client's certificate let it in when it connected.</summary>
+    public bool WasCertified { get; } = first is { IsIn: true, Identity.IsProved: true };
+
+    /// <summary>The client with its rights.</summary>
+    public Caller Caller { get; set; } = first;
+
+    /// <summary>The rights that the caller had before the last request was checked.</summary>
+    public Permit? CheckedUnder { get; set; }
+
+    /// <summary>True if the client has authenticated, or need not.</summary>
+    public bool IsAdmitted => Caller.IsIn;
 
     /// <summary>The address from which the client connects.</summary>
     public string Address { get; init; } = "?:0";
@@ -69,11 +79,11 @@ internal sealed class RespSession(long id)
     /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
     public IKeys Keys { get; set; } = null!;
 
-    /// <summary>True while the client waits for elements.</summary>
-    public bool IsBlocked
+    /// <summary>The request with which the client waits for elements; null while it does not.</summary>
+    public Tuple<Command, WordList>? Blocked
     {
-        get;
-        set => Volatile.Write(ref field, value);
+        get => Volatile.Read(ref field);
+        set => Interlocked.Exchange(ref field, value);
     }
 
     /// <summary>The task that completes when the client sends nothing more, or the node stops.</summary>
@@ -122,11 +132,28 @@ internal sealed class RespSession(long id)
         return false;
     }
 
+    /// <summary>
+    /// Closes the connection if its user is gone, or may not go on listening or waiting as it does. A client that has never logged in stays,
+    /// so that it can. Safe to call from any thread.
+    /// </summary>
+    public void CloseIfForbidden()
+    {
+        var (caller, permit) = (Caller, Caller.Permit);
+        if (
+            (permit is null && caller.Identity != Identity.Anonymous && (caller != FirstCaller || WasCertified))
+            || Subscriptions?.AreAllowed(permit) == false
+            || (Blocked is var (command, request) && caller.Refusal(command, request) is not null)
+        )
+        {
+            Close();
+        }
+    }
+
     /// <summary>Resets the session to the state in which it began.</summary>
     public void Reset()
     {
         Subscriptions?.Dispose();
-        (Version, Name, R, W, Silence, Transaction, IsAdmitted) = (2, "", null, null, Silence.None, null, IsAdmittedAnyway);
+        (Version, Name, R, W, Silence, Transaction, Caller) = (2, "", null, null, Silence.None, null, FirstCaller);
         Watched.Clear();
     }
 }

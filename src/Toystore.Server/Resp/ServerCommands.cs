@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Toystore.Core.Bytes;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -85,7 +86,7 @@ internal sealed class ServerCommands(
                 KeyLast = 2,
                 Subcommands = [("USAGE <key> [SAMPLES <count>]", "Return the bytes of a key and its value.")],
             },
-            new("slowlog", -2, (_, request) => new ValueTask<Reply>(Slow(request)))
+            new("slowlog", -2, (session, request) => new ValueTask<Reply>(Slow(session, request)))
             {
                 Subcommands =
                 [
@@ -111,7 +112,7 @@ internal sealed class ServerCommands(
         var isAll = wanted.Overlaps(["all", "everything"]);
         var isUsual = isAll || wanted.Count == 0 || wanted.Contains("default");
         var text = new StringBuilder();
-        foreach (var (name, lines) in await SectionsAsync(isUsual || wanted.Contains("keyspace")))
+        foreach (var (name, lines) in await SectionsAsync(session, isUsual || wanted.Contains("keyspace")))
         {
             if (isAll || (isUsual && name != Calls) || wanted.Contains(name.ToLowerInvariant()))
             {
@@ -126,9 +127,9 @@ internal sealed class ServerCommands(
         return new Reply.Verbatim(text.ToString());
     }
 
-    private async ValueTask<IReadOnlyList<(string Name, string[] Lines)>> SectionsAsync(bool counts)
+    private async ValueTask<IReadOnlyList<(string Name, string[] Lines)>> SectionsAsync(RespSession asking, bool counts)
     {
-        var keys = counts ? await keyspace.CountAsync() : null;
+        var keys = counts ? await keyspace.CountAsync(asking) : null;
         var up = time.GetUtcNow() - _began;
         var (memory, processor) = (GC.GetTotalMemory(forceFullCollection: false), Environment.CpuUsage);
         return
@@ -150,7 +151,7 @@ internal sealed class ServerCommands(
                 "Clients",
                 [
                     Line("connected_clients", connections.Count),
-                    Line("blocked_clients", connections.Held + connections.All.Count(session => session.IsBlocked)),
+                    Line("blocked_clients", connections.Held + connections.All.Count(session => session.Blocked is not null)),
                 ]
             ),
             (
@@ -287,7 +288,7 @@ internal sealed class ServerCommands(
             new Reply.Integer(command.KeyFirst),
             new Reply.Integer(command.KeyLast),
             new Reply.Integer(command.KeyFirst > 0 ? command.KeyStep : 0),
-            Reply.Array.Empty,
+            Reply.Of(command.Right.Categories.Select(static category => (Reply)new Reply.Simple($"@{category}"))),
             Reply.Array.Empty,
             Reply.Array.Empty,
             Reply.Array.Empty,
@@ -358,7 +359,7 @@ internal sealed class ServerCommands(
         return problem ?? (look.Type != KeyType.None ? new Reply.Integer(key.Length + look.Bytes) : Reply.Null.Instance);
     }
 
-    private Reply Slow(RespRequest request)
+    private Reply Slow(RespSession session, RespRequest request)
     {
         switch (request.Text(1).ToUpperInvariant())
         {
@@ -370,7 +371,7 @@ internal sealed class ServerCommands(
                 }
 
                 return Reply.Of(
-                    slow.Newest(count < 0 ? long.MaxValue : count)
+                    slow.Newest(count < 0 ? long.MaxValue : count, session.Caller.Permit is { ReadsAll: true } ? null : session.Caller.Name)
                         .Select(each =>
                             (Reply)
                                 new Reply.Array([

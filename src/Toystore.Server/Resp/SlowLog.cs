@@ -40,13 +40,18 @@ internal sealed class SlowLog(TimeProvider time)
     public TimeSpan Observe(RespSession session, RespRequest request, long began)
     {
         var took = time.GetElapsedTime(began);
-        if (IsSlow(took) && request.Count > 0 && !request.Is(0, "AUTH"u8) && !request.Is(0, "HELLO"u8)) // their arguments have passwords
+        if (IsSlow(took) && request.Count > 0 && !MayHaveSecret(request))
         {
             Add(session, request, took);
         }
 
         return took;
     }
+
+    // A request that wraps another one counts too, though it refuses these.
+    private static bool MayHaveSecret(RespRequest request) =>
+        (request.Is(0, "TOY.CONSISTENCY"u8) && request.Count > 3 ? 3 : 0) is var name
+        && (request.Is(name, "AUTH"u8) || request.Is(name, "HELLO"u8) || request.Is(name, "ACL"u8));
 
     // A method of its own, so that the lambda's closure is allocated only for a slow request.
     private void Add(RespSession session, RespRequest request, TimeSpan took)
@@ -59,7 +64,7 @@ internal sealed class SlowLog(TimeProvider time)
 
         lock (_lock)
         {
-            _entries.AddFirst(new Entry(++_last, time.GetUtcNow(), took, words, session.Address, session.Name));
+            _entries.AddFirst(new Entry(++_last, time.GetUtcNow(), took, words, session.Address, session.Name, session.Caller.Name));
             if (_entries.Count > EntriesMax)
             {
                 _entries.RemoveLast();
@@ -67,12 +72,12 @@ internal sealed class SlowLog(TimeProvider time)
         }
     }
 
-    /// <summary>Returns the newest requests in the log, at most <paramref name="count"/>.</summary>
-    public IReadOnlyList<Entry> Newest(long count)
+    /// <summary>Returns the newest requests in the log, at most <paramref name="count"/>: those of a user, or of all.</summary>
+    public IReadOnlyList<Entry> Newest(long count, string? user)
     {
         lock (_lock)
         {
-            return [.. _entries.Take((int)Math.Min(count, EntriesMax))];
+            return [.. _entries.Where(entry => user is null || entry.User == user).Take((int)Math.Min(count, EntriesMax))];
         }
     }
 
@@ -91,5 +96,13 @@ internal sealed class SlowLog(TimeProvider time)
             : [.. word[..WordBytesMax], .. Encoding.ASCII.GetBytes($"... ({word.Length - WordBytesMax} more bytes)")];
 
     /// <summary>A slow request.</summary>
-    public sealed record Entry(long Number, DateTimeOffset At, TimeSpan Took, IReadOnlyList<byte[]> Words, string Address, string Name);
+    public sealed record Entry(
+        long Number,
+        DateTimeOffset At,
+        TimeSpan Took,
+        IReadOnlyList<byte[]> Words,
+        string Address,
+        string Name,
+        string User
+    );
 }

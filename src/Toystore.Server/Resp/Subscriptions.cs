@@ -1,3 +1,4 @@
+using Toystore.Core.Access;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
@@ -23,7 +24,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         [],
         [],
     ]; // by kind
-    private readonly Lock _gate = new(); // guards what waits
+    private readonly Lock _gate = new(); // guards what waits, and changes of the names
     private List<WaitingMessage> _waiting = [];
     private List<WaitingMessage> _sending = [];
     private long _bytes; // of both
@@ -36,11 +37,32 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     /// <summary>Returns the number of names of a kind.</summary>
     public int CountOf(ChannelKind kind) => _names[(int)kind].Count;
 
+    /// <summary>True if a permit allows all that the connection listens to. Safe to call from any thread.</summary>
+    public bool AreAllowed(Permit? permit)
+    {
+        lock (_gate)
+        {
+            return permit is { IsUnrestricted: true }
+                || (
+                    Allows(ChannelKind.Channel, "subscribe")
+                    && Allows(ChannelKind.Pattern, "psubscribe")
+                    && Allows(ChannelKind.Shard, "ssubscribe")
+                );
+        }
+
+        bool Allows(ChannelKind kind, string right) =>
+            _names[(int)kind].Values.All(name => permit?.MayUseChannel(Rights.Of(right), name.ToArray()) == true);
+    }
+
     /// <summary>Listens to a channel or a pattern from now on, and confirms that to the client before any of its messages.</summary>
     public void Add(ChannelKind kind, ReadOnlyMemory<byte> name)
     {
         name = name.ToArray();
-        _names[(int)kind].TryAdd(Listeners.TextOf(name.Span), name);
+        lock (_gate)
+        {
+            _names[(int)kind].TryAdd(Listeners.TextOf(name.Span), name);
+        }
+
         listeners.Add(kind, name, this, () => Confirm(kind, "subscribe", new Reply.Bulk(name)));
     }
 
@@ -49,7 +71,11 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     {
         name = name.ToArray();
         listeners.Remove(kind, name, this);
-        _names[(int)kind].Remove(Listeners.TextOf(name.Span));
+        lock (_gate)
+        {
+            _names[(int)kind].Remove(Listeners.TextOf(name.Span));
+        }
+
         Confirm(kind, "unsubscribe", new Reply.Bulk(name));
     }
 
@@ -104,7 +130,10 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
                 listeners.Remove(kind, name, this);
             }
 
-            _names[(int)kind].Clear();
+            lock (_gate)
+            {
+                _names[(int)kind].Clear();
+            }
         }
     }
 

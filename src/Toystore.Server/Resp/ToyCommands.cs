@@ -114,6 +114,11 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return new Reply.Error($"ERR {command.Name} asks no owners of a key");
         }
 
+        if ((session.Caller.Refusal(command, inner) ?? session.Caller.LogUse(command, inner)) is { } refusal)
+        {
+            return refusal;
+        }
+
         var before = (session.R, session.W);
         (session.R, session.W) = (r, w);
         try

@@ -124,10 +124,24 @@ internal sealed class TransactionCommands(OwnerCommands owners)
             return Reply.NullArray.Instance;
         }
 
+        // Rights may have changed since the requests were queued.
+        var caller = session.Caller;
+        if (
+            (
+                requests.Select(each => caller.Refusal(each.Command, each.Request, isQueued: true)).OfType<Reply>().FirstOrDefault()
+                ?? requests.Select(each => caller.LogUse(each.Command, each.Request)).OfType<Reply>().FirstOrDefault()
+            )
+            is Reply.Error(var refusal)
+        )
+        {
+            return new Reply.Error($"EXECABORT Transaction discarded because of: {refusal}");
+        }
+
         var replies = new Reply?[requests.Count];
         var job = new Job(Translated(requests, replies))
         {
             IsTransaction = true,
+            User = requests.Any(static each => each.Command.IsScript) ? caller.UserOfScripts() : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };
         var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await owners.RunAsync(job);
@@ -139,6 +153,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
             replies[index] ??= requests[index].Command.Store is null ? await RunHereAsync(session, requests[index]) : stored[next++];
+            caller.NoteScriptRefusal(replies[index]!);
         }
 
         return new Reply.Array(replies!);
@@ -169,7 +184,9 @@ internal sealed class TransactionCommands(OwnerCommands owners)
     private static async ValueTask<Reply> RunHereAsync(RespSession session, (Command Command, WordList Request) queued)
     {
         using var request = RespRequest.Of(queued.Request.All);
-        var reply = await queued.Command.RunAsync(session, request);
+
+        // An AUTH before it may have changed the user.
+        var reply = session.Caller.Refusal(queued.Command, request, isQueued: true) ?? await queued.Command.RunAsync(session, request);
         return reply is Reply.Bulk(var bytes) ? new Reply.Bulk(bytes.ToArray()) : reply; // it may stand in the memory of the request
     }
 }

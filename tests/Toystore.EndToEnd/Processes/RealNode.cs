@@ -37,7 +37,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public bool IsNamed { get; init; } = true;
 
     /// <summary>What it asks clients for; null for nothing, on this machine alone.</summary>
-    public string? Token { get; init; }
+    public string? Token { get; set; }
 
     /// <summary>The toystore.dll that it and its commands run from the next start on.</summary>
     public string Program { get; set; } = Dotnet.ToystoreDll;

@@ -66,6 +66,15 @@ public sealed class StoredDirectoryTests : IDisposable
             await cluster.ReplyAsync(JsonSerializer.Deserialize<Dictionary<string, string>>(replies)!);
         }
 
+        if (level >= ClusterLevel.OfAccess)
+        {
+            var (access, now) = (cluster.Nodes[0].Access, cluster.Nodes[0].Access.Now);
+            Assert.NotNull((await access.Secrets.CheckAsync(now.Section, now.Cluster, "ada", "a long password"u8.ToArray(), "")).User);
+            Assert.True((await cluster.Nodes[0].MayAsync("ada", "get", "tickets/1", Cancel)).Allowed);
+            Assert.False((await cluster.Nodes[0].MayAsync("ada", "get", "notes/1", Cancel)).Allowed);
+            Assert.Null(now.Section.FindCertified("gone"));
+        }
+
         // What n3 missed the others have kept for it.
         await RedisServer.UntilAsync("all hints have been passed on", async () =>
             await cluster.Nodes[0].HintsAsync(Cancel) is { Kept.Count: 0, Unknown.Count: 0 }

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Toystore.Core.Access;
 using Toystore.Node.Commands.Scripts.Lua;
 
 namespace Toystore.Node.Commands.Scripts;
@@ -112,6 +113,16 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     // SETBIT or APPEND, is kept once, and its copies count as work.
     private Reply RunAndPay(StoreCommand command, WordList request)
     {
+        if (keys.Permit is { } permit)
+        {
+            var right = Rights.Of(command.Name).For(request);
+            var denial = permit.Judge(right, request, command.KeysOf(request));
+            if ((denial.IsThere ? denial : permit.JudgeUnnamed(right, request)) is { IsThere: true } refused)
+            {
+                return refused.ToScriptError(right, request);
+            }
+        }
+
         var mark = keys.Journal.Count;
         Budget.Spend(StepsOf(command, request));
         var reply = _scout.Run(request);

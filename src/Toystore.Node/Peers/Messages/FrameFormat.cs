@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 7; // 1 and 2 are released: they do not change any more
+    public const ushort VersionMax = 8; // 1 and 2 are released: they do not change any more
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -59,6 +59,9 @@ internal static class FrameFormat
 
     /// <summary>The first version that has collections (<see cref="ClusterLevel.OfCollections"/>).</summary>
     public const ushort VersionOfCollections = 7;
+
+    /// <summary>The first version that has users (<see cref="ClusterLevel.OfAccess"/>).</summary>
+    public const ushort VersionOfAccess = 8;
 
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
@@ -88,6 +91,7 @@ internal static class FrameFormat
     public static ushort VersionMinOf(int level) =>
         level switch
         {
+            >= ClusterLevel.OfAccess => VersionOfAccess,
             >= ClusterLevel.OfCollections => VersionOfCollections,
             >= ClusterLevel.OfReplacing => VersionOfReplacing,
             >= ClusterLevel.OfContentEncodings => VersionOfContentEncodings,
@@ -185,6 +189,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.RunJobs"/>.</summary>
     RunJobs = 28,
 
+    /// <summary><see cref="PeerRequest.AskAccess"/>.</summary>
+    AskAccess = 29,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -271,6 +278,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Ran"/>.</summary>
     Ran = 92,
+
+    /// <summary><see cref="PeerReply.Access"/>.</summary>
+    TellAccess = 93,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

@@ -36,7 +36,8 @@ internal static class MessageTable
         new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true },
         new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
         new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),
-        new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true }
+        new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true },
+        new(FrameType.AskAccess, PeerRequest.AskAccess.Parse)
     );
 
     private static readonly Row<PeerReply>?[] Replies = ByType<PeerReply>(
@@ -68,7 +69,8 @@ internal static class MessageTable
         new(FrameType.HeldValue, PeerReply.HeldValue.Parse) { KeepsBytes = true },
         new(FrameType.Published, PeerReply.Published.Parse),
         new(FrameType.Channels, PeerReply.Channels.Parse),
-        new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true }
+        new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true },
+        new(FrameType.TellAccess, PeerReply.Access.Parse)
     );
 
     /// <summary>Returns how requests of this type are read; null for a type that this release does not know.</summary>

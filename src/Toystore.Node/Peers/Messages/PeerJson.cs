@@ -6,4 +6,5 @@ namespace Toystore.Node.Peers.Messages;
 [JsonSerializable(typeof(NodeStatus))]
 [JsonSerializable(typeof(NodeRepair))]
 [JsonSerializable(typeof(NodeHistory))]
+[JsonSerializable(typeof(AccessStanding))]
 internal sealed partial class PeerJson : JsonSerializerContext;

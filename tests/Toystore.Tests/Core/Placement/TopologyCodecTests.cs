@@ -1,6 +1,7 @@
 using System.Buffers;
 using CsCheck;
 using Toystore.Core;
+using Toystore.Core.Access;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 
@@ -72,7 +73,8 @@ public sealed class TopologyCodecTests
                             [1, 2, 6],
                             [],
                             [],
-                            Placements.Settled(table!, 3)
+                            Placements.Settled(table!, 3),
+                            AccessSection.Empty
                         )!
                     );
                 },
@@ -383,6 +385,17 @@ public sealed class TopologyCodecTests
             };
 
         public Topology? Make() =>
-            Topology.FromParts(Clusters.Id, ClusterLevel.Unraised, Epoch, Quorums.Default, Members, Since, Former, [], Placements);
+            Topology.FromParts(
+                Clusters.Id,
+                ClusterLevel.Unraised,
+                Epoch,
+                Quorums.Default,
+                Members,
+                Since,
+                Former,
+                [],
+                Placements,
+                AccessSection.Empty
+            );
     }
 }

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node;
+using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -24,6 +25,10 @@ internal sealed class AgreementNode(NodeId id, MemoryStore kept)
     public LoopNetwork Network { get; set; } = null!;
 
     public TopologyAgreement Agreement { get; set; } = null!;
+
+    public NodeAccess Access { get; set; } = null!;
+
+    public AccessParts Parts { get; set; } = null!;
 
     public ListLog Log { get; } = new();
 
@@ -59,6 +64,9 @@ internal sealed class AgreementWorld
     public LoopFabric Fabric { get; }
 
     public NodeSetup Setup { get; }
+
+    /// <summary>The option of that name for nodes that start from now on.</summary>
+    public TimeSpan? AccessAge { get; set; }
 
     public List<AgreementNode> Nodes { get; } = [];
 
@@ -231,7 +239,12 @@ internal sealed class AgreementWorld
             it.Log
         );
         agreement.Changed += it.Heard.Add;
-        await new NodeGate(it.Network, agreement, () => throw new InvalidOperationException()).OpenAsync(CancellationToken.None);
+        it.Access = new NodeAccess(new AuditLog($"{it.Id}", new AuditOptions(), null, Time, new ListLog()), Time);
+        var seams = new NodeSeams(it.Store, it.Network, Time, new Random(0), it.Log);
+        it.Parts = new AccessParts(agreement, it.Access, new ToystoreOptions { AccessAge = AccessAge }, seams);
+        var gate = new NodeGate(it.Network, agreement, () => throw new InvalidOperationException()) { Access = it.Parts.Calls };
+        await gate.OpenAsync(CancellationToken.None);
+        it.Parts.Watch.Start();
         agreement.Start();
 
         // As the engine of a node does when others have said what they remember of its disk.

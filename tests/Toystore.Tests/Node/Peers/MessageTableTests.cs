@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using CsCheck;
 using Toystore.Node;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Worlds;
 
@@ -24,10 +25,12 @@ public sealed class MessageTableTests
     public void A_node_knows_what_to_do_with_every_request() =>
         TestCluster.Run(async cluster =>
         {
-            // These have no content, so most fail, but only after they were recognized. Those about the topology never reach the engine.
+            // These have no content, so most fail, but only after they were recognized. Those about the topology and access never reach the engine.
             foreach (
                 var request in MessagesOf<PeerRequest>()
-                    .Where(request => request is not (PeerRequest.Register or PeerRequest.AskTopology or PeerRequest.Enter))
+                    .Where(request =>
+                        request is not (PeerRequest.Register or PeerRequest.AskTopology or PeerRequest.Enter or PeerRequest.AskAccess)
+                    )
             )
             {
                 var reply = await cluster
@@ -44,6 +47,19 @@ public sealed class MessageTableTests
 
             cluster.Fabric.Failures.Clear();
         });
+
+    // The rights among nodes are those of a member and of a guest. A message is for members alone unless it is named here.
+    [Fact]
+    public void A_node_that_is_no_member_may_only_ask_for_the_topology_and_to_be_let_in() =>
+        Assert.Equal(
+            [nameof(PeerRequest.AskTopology), nameof(PeerRequest.Enter)],
+            MessagesOf<PeerRequest>()
+                .Where(request =>
+                    Guests.MayAsk(PeerDirectory.Of(Changes.AgreementWorld.Read(Changes.AgreementWorld.Options(1)).Topology), request)
+                )
+                .Select(request => request.GetType().Name)
+                .Order()
+        );
 
     [Fact]
     public void No_two_messages_have_the_same_type()

@@ -341,6 +341,7 @@ internal static class PeerGen
         Members.Select(member => (PeerRequest)new PeerRequest.Enter(member)),
         Gen.Select(Gen.Bool, MaybeValue(Slots), (begins, slot) => (PeerRequest)new PeerRequest.Repair(begins, slot)),
         Gen.Long.Select(ticks => (PeerRequest)new PeerRequest.AskHistory(TimeSpan.FromTicks(ticks))),
+        Gen.Select(Gen.UShort, Span, Text, (entries, last, user) => (PeerRequest)new PeerRequest.AskAccess(entries, last, user)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadKept(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
         Gen.Select(Gen.Int, Gen.Long, Gen.Byte, (hints, bytes, share) => (PeerRequest)new PeerRequest.AskRoom(hints, bytes, share))
@@ -387,6 +388,15 @@ internal static class PeerGen
         Gen.ULong.Select(mark => (PeerReply)new PeerReply.TooLow(new HybridTime(mark))),
         Gen.ULong.Select(stamp => (PeerReply)new PeerReply.Stale(stamp)),
         Repairs.Select(repair => (PeerReply)new PeerReply.Repair(repair)),
+        Gen.Select(Gen.ULong, Gen.Bool, Text.Array[0, 3], (number, flag, texts) =>
+            (PeerReply)
+                new PeerReply.Access(
+                    new AccessStanding(~number, number, flag, !flag, flag)
+                    {
+                        Entries = [.. texts.Select(text => new AuditEntry("u", "a", "d", "c", "o") { Key = text, Detail = text })],
+                    }
+                )
+        ),
         Histories.Select(history => (PeerReply)new PeerReply.History(history)),
         Gen.Select(Gen.Bool, Span, (granted, wait) => (PeerReply)new PeerReply.Room(granted, wait)),
         Text.Select(detail => (PeerReply)new PeerReply.Failed(detail))

@@ -18,7 +18,11 @@ internal sealed class DrawnPart : IAsyncDisposable
 
     private DrawnPart(IToystore store, Dictionary<string, object?> parameters)
     {
-        _services = new ServiceCollection().AddSingleton(store).AddSingleton(TimeProvider.System).BuildServiceProvider();
+        _services = new ServiceCollection()
+            .AddSingleton(store)
+            .AddSingleton<Toystore.Server.Console.Visitor>()
+            .AddSingleton(TimeProvider.System)
+            .BuildServiceProvider();
         _renderer = new HtmlRenderer(_services, NullLoggerFactory.Instance);
         _parameters = parameters;
     }

@@ -22,13 +22,11 @@ public sealed class AccessPassageTests
     [InlineData("127.0.0.1.elsewhere.example", 421)]
     public async Task Where_nobody_is_asked_a_name_that_anybody_could_give_this_machine_leads_nowhere(string host, int status)
     {
-        var passage = new AccessPassage(null, static _ => Task.CompletedTask);
+        var passage = new AccessPassage(new DoorAccess([], null, TimeProvider.System) { ChecksHost = true }, "http");
         for (var again = 0; again < 2; again++)
         {
             Assert.Equal(status, await AskAsync(passage, "/v1/keys/k", ("Host", host)));
         }
-
-        Assert.Equal(200, await AskAsync(passage, "/health/live", ("Host", host)));
     }
 
     [Theory]
@@ -47,9 +45,8 @@ public sealed class AccessPassageTests
     [InlineData("", 401)]
     public async Task A_token_opens_and_nothing_else_does(string authorization, int status)
     {
-        var passage = new AccessPassage(new DoorAccess(["one-that-was-before", Token]), static _ => Task.CompletedTask);
+        var passage = new AccessPassage(new DoorAccess(["one-that-was-before", Token], null, TimeProvider.System), "http");
         Assert.Equal(status, await AskAsync(passage, "/v1/keys/k", ("Authorization", authorization)));
-        Assert.Equal(200, await AskAsync(passage, "/health/ready", ("Authorization", authorization)));
         Assert.Equal(401, await AskAsync(passage, "/v1/keys/k", ("Authorization", new string('x', 5000))));
     }
 
@@ -57,7 +54,7 @@ public sealed class AccessPassageTests
     public async Task Who_is_refused_hears_of_every_way_to_send_a_token()
     {
         var context = Request("/v1/keys/k");
-        await new AccessPassage(new DoorAccess([Token]), static _ => Task.CompletedTask).InvokeAsync(context);
+        await AccessPassage.RefuseAsync(context, Problem.Stranger);
         var ways = context.Response.Headers.WWWAuthenticate.Select(way => AuthenticationHeaderValue.Parse(way!).Scheme);
         Assert.Equal((401, "Basic, Bearer"), (context.Response.StatusCode, string.Join(", ", ways.Order())));
     }
@@ -80,8 +77,7 @@ public sealed class AccessPassageTests
     private static async Task<int> AskAsync(AccessPassage passage, string path, params (string Name, string Value)[] headers)
     {
         var context = Request(path, headers);
-        await passage.InvokeAsync(context);
-        return context.Response.StatusCode;
+        return (await passage.IdentifyAsync(context)).Problem?.Status ?? 200;
     }
 
     private static DefaultHttpContext Request(string path, params (string Name, string Value)[] headers)

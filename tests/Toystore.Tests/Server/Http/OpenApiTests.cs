@@ -53,10 +53,12 @@ public sealed class OpenApiTests
         }
 
         // Whatever is asked, strangers are refused.
-        await using var asking = await Door.OpenAsync(more: static app =>
-            app.Use(static next => new AccessPassage(new DoorAccess(["0123456789abcdef"]), next).InvokeAsync)
+        await using var asking = await Door.OpenAsync(
+            new HttpDoorOptions { Access = new DoorAccess(["0123456789abcdef"], null, TimeProvider.System) }
         );
-        await using var local = await Door.OpenAsync(more: static app => app.Use(static next => new AccessPassage(null, next).InvokeAsync));
+        await using var local = await Door.OpenAsync(
+            new HttpDoorOptions { Access = new DoorAccess([], null, TimeProvider.System) { ChecksHost = true } }
+        );
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         foreach (var (method, path, _) in Operations(document))
         {
@@ -78,7 +80,10 @@ public sealed class OpenApiTests
             .SelectMany(each =>
                 each.Operation.GetProperty("responses").EnumerateObject().Select(response => $"{each.Method} {each.Path} {response.Name}")
             );
-        Assert.Equal(documented.Order(), answered.Order());
+        Assert.Equal(documented.Where(HasNoUsers).Order(), answered.Where(HasNoUsers).Order());
+
+        // Those routes need a node: HttpRightsTests has one.
+        static bool HasNoUsers(string scene) => !scene.Contains("/v1/access/", StringComparison.Ordinal);
     }
 
     [Fact]

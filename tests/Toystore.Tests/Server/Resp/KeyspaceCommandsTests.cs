@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Server.Access;
 using Toystore.Server.Resp;
 using Toystore.Tests.Server.Http;
 using Reply = Toystore.Node.Commands.Reply;
@@ -11,7 +12,7 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class KeyspaceCommandsTests
 {
     private readonly ScriptedToystore _store = new();
-    private readonly RespSession _session = new(1);
+    private readonly RespSession _session = new(1, new DoorAccess([], null, TimeProvider.System).Of(default, null));
 
     [Fact]
     public async Task A_pattern_whose_beginning_is_longer_than_a_key_matches_nothing()
@@ -56,7 +57,7 @@ public sealed class KeyspaceCommandsTests
     public async Task Counting_a_slot_reads_few_keys_of_the_next_ones()
     {
         _store.NextList = new ListOutcome.Page(["a", "b", "c"], "c");
-        Assert.Equal(["a"], await new KeyspaceCommands(_store).InSlotAsync(Slot.Of("a"), int.MaxValue));
+        Assert.Equal(["a"], await new KeyspaceCommands(_store).InSlotAsync(_session, Slot.Of("a"), int.MaxValue));
         Assert.Equal(64, _store.LastList!.Limit);
     }
 

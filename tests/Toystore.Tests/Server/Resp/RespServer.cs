@@ -24,7 +24,8 @@ internal sealed class RespServer
         long bodiesBytesMax = 1 << 30,
         IToystore? store = null,
         ToystoreNode? node = null,
-        TimeProvider? time = null
+        TimeProvider? time = null,
+        DoorAccess? access = null
     ) =>
         _door = new RespDoor(
             store ?? Store,
@@ -34,7 +35,7 @@ internal sealed class RespServer
                 Self = self,
                 ValueBytesMax = valueBytesMax,
                 Rooms = new ValueRooms(bodiesBytesMax, Time),
-                Access = token is null ? null : new DoorAccess([token]),
+                Access = token is null ? access : new DoorAccess([token], null, Time),
             },
             time ?? Time,
             NullLogger<RespDoor>.Instance,

@@ -1,4 +1,4 @@
-namespace Toystore.Node.Runtime;
+namespace Toystore.Core.Bytes;
 
 /// <summary>
 /// Patterns of names as in Redis: <c>*</c> matches any bytes, <c>?</c> one byte, <c>[a-z]</c> and <c>[^a-z]</c> one byte in or outside a

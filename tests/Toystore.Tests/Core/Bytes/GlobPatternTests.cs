@@ -1,7 +1,7 @@
 using System.Text;
-using Toystore.Node.Runtime;
+using Toystore.Core.Bytes;
 
-namespace Toystore.Tests.Node.Runtime;
+namespace Toystore.Tests.Core.Bytes;
 
 /// <summary>Patterns of names.</summary>
 public sealed class GlobPatternTests

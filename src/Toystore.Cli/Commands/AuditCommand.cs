@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Toystore.Cli.Commands;
+
+/// <summary><c>toystore audit</c>: shows the newest lines of all members' audit logs.</summary>
+internal static class AuditCommand
+{
+    public static Command Create(SharedOptions shared, Terminal terminal)
+    {
+        var user = new Option<string?>("--user")
+        {
+            Description = "Only the lines of this user; `token` shows who still comes with a token.",
+            HelpName = "NAME",
+        };
+        var last = Durations.Option("--last", "Only so far back, like 1h or 7d.");
+        var limit = new Option<int>("--limit")
+        {
+            Description = FormattableString.Invariant($"The newest so many lines, at most {AuditQuery.LimitMax}."),
+            HelpName = "N",
+            DefaultValueFactory = static _ => 100,
+        };
+        var command = new Command(
+            "audit",
+            "Show who was refused, who changed users and the cluster, and who used audited keys. Exit code 1 if a member's log is missing."
+        )
+        {
+            user,
+            last,
+            limit,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var query = new AuditQuery
+            {
+                User = parsed.GetValue(user),
+                Last = parsed.GetValue(last) is { } span ? span : default(TimeSpan?),
+                Limit = parsed.GetValue(limit) is > 0 and <= AuditQuery.LimitMax and var most
+                    ? most
+                    : throw new UsageException($"--limit is 1 to {AuditQuery.LimitMax}."),
+            };
+            using var client = shared.Connect(parsed);
+            var report = await client.AuditAsync(query, cancellationToken);
+            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(report, terminal));
+            return report.Incomplete.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+        });
+        return command;
+    }
+
+    private static async Task PrintAsync(AuditReport report, Terminal terminal)
+    {
+        foreach (var entry in report.Entries)
+        {
+            var line = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{entry.Time:yyyy-MM-dd HH:mm:ss} {entry.Node} {entry.User} {entry.Address} {entry.Door} {entry.Outcome} {string.Join(' ', new[] { entry.Command, entry.Key, entry.Detail }.OfType<string>())}"
+            );
+
+            // Clients choose some of these words, and a terminal would obey their control characters.
+            await terminal.Output.WriteLineAsync(string.Concat(line.Select(static letter => char.IsControl(letter) ? '?' : letter)));
+        }
+
+        if (report.Incomplete.Count > 0)
+        {
+            await terminal.Error.WriteLineAsync(
+                $"Lines of {string.Join(", ", report.Incomplete)} may be missing: the node does not answer, keeps no files, or could not search them in time."
+            );
+        }
+        else if (report.Entries.Count == 0)
+        {
+            await terminal.Error.WriteLineAsync("No line of the audit logs matches.");
+        }
+    }
+}

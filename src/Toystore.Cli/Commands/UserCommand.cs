@@ -1,0 +1,293 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text;
+using Spectre.Console;
+using Toystore.Cli.Serve;
+
+namespace Toystore.Cli.Commands;
+
+/// <summary>
+/// <c>toystore user</c>: lists, adds, changes and removes users and roles. Secrets are made here, and only their hashes are sent. A password
+/// comes from standard input, never as an argument, where other users of the machine would see it.
+/// </summary>
+internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
+{
+    private const int SecretDigits = 64;
+    private const int PasswordBytesMax = 512;
+
+    private readonly Option<bool> _force = new("--force") { Description = "Do it even if nobody could change users afterwards." };
+
+    public static Command Create(SharedOptions shared, Terminal terminal)
+    {
+        var verbs = new UserCommand(shared, terminal);
+        return new Command("user", "Say who may do what: users, their secrets, and roles. With the first user, every client has to log in.")
+        {
+            verbs.List(),
+            verbs.Add(),
+            verbs.Set("set", "Change a user by rules, which add to those that it has.", isRole: false),
+            verbs.Secret(),
+            verbs.Remove("remove", "Remove a user, and close its connections on all members.", isRole: false),
+            verbs.May(),
+            verbs.Import(),
+            verbs.EndSessions(),
+            new Command("role", "Make, change and remove roles: rules that several users share.")
+            {
+                verbs.Set("set", "Make or change a role by rules, which add to those that it has.", isRole: true),
+                verbs.Remove("remove", "Remove a role that no user has.", isRole: true),
+            },
+        };
+    }
+
+    private static Argument<string> Name() => new("NAME") { Description = "Letters, digits, and . _ - @" };
+
+    private static Option<string[]> Repeated(string name, string form, string description) =>
+        new(name) { Description = $"{description} Repeatable.", HelpName = form };
+
+    private static (string Secret, string Rule) NewSecret() =>
+        RandomNumberGenerator.GetHexString(SecretDigits, lowercase: true) is var secret
+            ? (secret, $"#{Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(secret)))}")
+            : default;
+
+    private static string Shown(UserStatus user) =>
+        string.Join(' ', user.Rules.Where(static rule => rule is not ("resetchannels" or "-@all")));
+
+    private Command List()
+    {
+        var command = new Command("list", "Show users and roles with their rules, and the members that still take a token.");
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var report = await client.UsersAsync(cancellationToken);
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+                return ExitCode.Done;
+            }
+
+            var table = new Table().Border(TableBorder.Rounded).AddColumns("name", "is", "secrets", "rules");
+            foreach (var user in report.Users.Concat(report.Roles))
+            {
+                var (state, secrets) = user.Flags.Count == 0 ? ("a role", "") : (string.Join(' ', user.Flags), $"{user.Secrets.Count}");
+                table.AddRow(new Text(user.Name), new Text(state), new Text(secrets), new Text(Shown(user)));
+            }
+
+            terminal.Tables.Write(table);
+            string?[] notes =
+            [
+                report.Enforced ? null : "There is no user yet: `toystore user add NAME --role admin` makes the first.",
+                report.TakeTokens.Count == 0 ? null : $"Whoever has the token may do everything at {string.Join(", ", report.TakeTokens)}.",
+                report.Silent.Count == 0 ? null : $"No answer from {string.Join(", ", report.Silent)}, where there may be a token.",
+            ];
+            await terminal.Output.WriteAsync(string.Concat(notes.OfType<string>().Select(static note => $"{note}\n")));
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private Command Add()
+    {
+        var (name, roles) = (Name(), Repeated("--role", "ROLE", "reader, writer, operator, admin, or one of your own."));
+        var keys = Repeated("--keys", "PATTERN", "Keys that it may use, like 'shop:*'; operator and admin have all.");
+        var channels = Repeated("--channels", "PATTERN", "Channels that it may use.");
+        var rules = Repeated("--rules", "RULES", "More rules, as for ACL SETUSER: '%R~prices:* -del'.");
+        var isCertified = new Option<bool>("--no-secret") { Description = "Make no secret: it logs in by a certificate with its name." };
+        var command = new Command("add", "Add a user, and print its secret, this once.")
+        {
+            name,
+            roles,
+            keys,
+            channels,
+            rules,
+            isCertified,
+            _force,
+        };
+        command.Does(terminal, (parsed, cancellationToken) =>
+        {
+            string[] Of(Option<string[]> option) => parsed.GetValue(option) ?? [];
+            if (
+                Of(rules).Length == 0
+                && (Of(roles).Length == 0 || (Of(keys).Length == 0 && Of(roles).All(role => role is "reader" or "writer")))
+            )
+            {
+                throw new UsageException(
+                    "Say what the user may do, and with which keys: --role writer --keys 'shop:*', or --keys '*' for all."
+                );
+            }
+
+            var (secret, hash) = parsed.GetValue(isCertified) ? (null, "") : NewSecret();
+            string[] all =
+            [
+                "on",
+                hash,
+                .. Of(roles).Select(role => $"+%{role}"),
+                .. Of(keys).Select(pattern => $"~{pattern}"),
+                .. Of(channels).Select(pattern => $"&{pattern}"),
+                .. RulesIn(Of(rules)),
+            ];
+            return OrderAsync(parsed, [new UserChange(parsed.GetValue(name)!, all) { New = true }], secret, cancellationToken);
+        });
+        return command;
+    }
+
+    private Command Set(string verb, string description, bool isRole)
+    {
+        var name = Name();
+        var rules = new Argument<string[]>("RULES")
+        {
+            Arity = ArgumentArity.OneOrMore,
+            Description = "As for ACL SETUSER: off, '~shop:*', '%R~prices:*', '&news', +@read, -del, +%writer, resetkeys, reset.",
+        };
+        var command = new Command(verb, description) { name, rules, _force };
+        command.Does(terminal, (parsed, cancellationToken) =>
+            OrderAsync(
+                parsed,
+                [
+                    new UserChange(parsed.GetValue(name)!, RulesIn(parsed.GetValue(rules)!))
+                    {
+                        Role = isRole,
+                        New = isRole || parsed.GetValue(name) is "default" or "certificate" ? null : false,
+                    },
+                ],
+                null,
+                cancellationToken
+            )
+        );
+        return command;
+    }
+
+    private Command Secret()
+    {
+        var name = Name();
+        var isTyped = new Option<bool>("--password") { Description = "Take a password from standard input instead of making a secret." };
+        var replaces = new Option<bool>("--replace")
+        {
+            Description = "Remove all other secrets, and close the connections that used them.",
+        };
+        var dropsOld = new Option<bool>("--drop-old") { Description = "Make no secret; remove all but the newest one." };
+        var command = new Command("secret", "Give a user one more secret, and print it. Its other secrets stay valid.")
+        {
+            name,
+            isTyped,
+            replaces,
+            dropsOld,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var (user, secret) = (parsed.GetValue(name)!, default(string));
+            var rules = new List<string>(parsed.GetValue(replaces) ? ["resetpass"] : []);
+            if (parsed.GetValue(dropsOld))
+            {
+                using var client =
+                    rules.Count == 0 && !parsed.GetValue(isTyped)
+                        ? shared.Connect(parsed)
+                        : throw new UsageException("--drop-old goes alone.");
+                var known = (await client.UsersAsync(cancellationToken)).Users.FirstOrDefault(each => each.Name == user)?.Secrets ?? [];
+                rules.AddRange(known.SkipLast(1).Select(static hash => $"!{hash.TrimStart('#')}"));
+            }
+            else
+            {
+                (secret, var rule) = parsed.GetValue(isTyped) ? (null, $">{await PasswordAsync(cancellationToken)}") : NewSecret();
+                rules.Add(rule);
+            }
+
+            return await OrderAsync(parsed, [new UserChange(user, rules) { New = false }], secret, cancellationToken);
+        });
+        return command;
+    }
+
+    private Command Remove(string verb, string description, bool isRole)
+    {
+        var name = Name();
+        var command = new Command(verb, description) { name, _force };
+        command.Does(terminal, (parsed, cancellationToken) =>
+            OrderAsync(parsed, [new UserChange(parsed.GetValue(name)!, null) { Role = isRole, New = false }], null, cancellationToken)
+        );
+        return command;
+    }
+
+    private Command May()
+    {
+        var (name, right) = (Name(), new Argument<string>("COMMAND") { Description = "Like get, del or 'client|list'." });
+        var key = new Argument<string?>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "The key, or the channel." };
+        var command = new Command("may", "Say whether a user may do something. Exit code 1 if not.") { name, right, key };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var report = await client.MayAsync(parsed.GetValue(name)!, parsed.GetValue(right)!, parsed.GetValue(key), cancellationToken);
+            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : terminal.Output.WriteLineAsync(report.Summary));
+            return report.Allowed ? ExitCode.Done : ExitCode.Failed;
+        });
+        return command;
+    }
+
+    private Command Import()
+    {
+        var file = new Argument<FileInfo>("FILE")
+        {
+            Description = "Lines as in an aclfile of Redis, or as `redis-cli ACL LIST` prints them.",
+        };
+        var command = new Command("import", "Add or replace the users in a file, all or none.") { file, _force };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var path = parsed.GetValue(file)!.FullName;
+            var changes = UserFile.Read(TextFile.Decode(await File.ReadAllBytesAsync(path, cancellationToken), path), path);
+            foreach (var warning in UserFile.Warnings(changes))
+            {
+                await terminal.Error.WriteLineAsync(warning);
+            }
+
+            return await OrderAsync(parsed, changes, null, cancellationToken);
+        });
+        return command;
+    }
+
+    private Command EndSessions()
+    {
+        var command = new Command("end-sessions", "Log all browsers out of the console.");
+        command.Does(terminal, (parsed, cancellationToken) => OrderAsync(parsed, [], null, cancellationToken));
+        return command;
+    }
+
+    private static List<string> RulesIn(IEnumerable<string> arguments) =>
+        arguments.SelectMany(static text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList() is var rules
+        && !rules.Exists(static rule => rule is ['>', ..])
+            ? rules
+            : throw new UsageException(
+                "Others on this machine can read a command line: give a password with `toystore user secret NAME --password`."
+            );
+
+    private async Task<string> PasswordAsync(CancellationToken cancellationToken)
+    {
+        await using var stream = terminal.OpenInput();
+        var bytes = new byte[PasswordBytesMax + 1];
+        var length = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellationToken);
+        return
+            length <= PasswordBytesMax
+            && TextFile.Decode(bytes[..length], "What is piped in").TrimEnd('\r', '\n') is { Length: > 0 } password
+            ? password
+            : throw new UsageException($"A password has 1 to {PasswordBytesMax} bytes: pipe it in, or type it and then Ctrl-D.");
+    }
+
+    // An order without changes ends the sessions.
+    private async Task<int> OrderAsync(ParseResult parsed, List<UserChange> changes, string? secret, CancellationToken cancellationToken)
+    {
+        using var client = shared.Connect(parsed);
+        var order = new UserOrder(changes) { Force = parsed.GetValue(_force), EndSessions = changes.Count == 0 };
+        var report = await client.ChangeUsersAsync(order, cancellationToken);
+        secret = report.Done ? secret : null;
+        if (parsed.GetValue(shared.Json))
+        {
+            await Json.PrintAsync(terminal, new UserOutcome(report.Done, report.Summary, report.Behind, secret));
+        }
+        else
+        {
+            await terminal.Error.WriteLineAsync(secret is null ? report.Summary : $"{report.Summary} Its secret is shown only this once:");
+            await terminal.Output.WriteAsync(secret is null ? "" : $"{secret}\n");
+        }
+
+        return report.Done ? ExitCode.Done : ExitCode.Failed;
+    }
+}
+
+/// <summary>The outcome of a change of users, for scripts: a <see cref="UserChangeReport"/>, and the new secret, if there is one.</summary>
+internal sealed record UserOutcome(bool Done, string Summary, IReadOnlyList<string> Behind, string? Secret);

@@ -1,0 +1,78 @@
+using Toystore.Core;
+using Toystore.Core.Access;
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Access;
+
+/// <summary>
+/// The users that a node judges by, for its doors. It exists before the node starts, and has no users until the node has a topology; no
+/// data can be reached before. Safe to call from any thread.
+/// </summary>
+/// <param name="audit">The audit log.</param>
+/// <param name="time">The clock.</param>
+internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
+{
+    private readonly Lock _lock = new(); // guards changes of the state
+    private volatile AccessState _now = AccessState.Unknown;
+
+    /// <summary>Raised after <see cref="Now"/> has changed.</summary>
+    public event Action? Changed;
+
+    /// <summary>The state. It stays the same object while the users stay the same, also over the many topologies of a move.</summary>
+    public AccessState Now => _now;
+
+    /// <summary>The audit log.</summary>
+    public AuditLog Audit => audit;
+
+    /// <summary>The check of secrets, which all doors share.</summary>
+    public SecretCheck Secrets { get; } = new(time);
+
+    /// <summary>True if a door of this node lets in whoever has a token.</summary>
+    public bool TakesToken { get; set; }
+
+    /// <summary>True if a door of this node has an authority for the certificates of clients.</summary>
+    public bool TakesCertificates { get; set; }
+
+    /// <summary>Judges by the users of a topology from now on. To be called in order.</summary>
+    public void Follow(Topology topology) =>
+        Change(now =>
+            now.Cluster == topology.ClusterId && now.Section.Encode().AsSpan().SequenceEqual(topology.Access.Encode())
+                ? now
+                : now with
+                {
+                    Section = topology.Access,
+                    Cluster = topology.ClusterId,
+                }
+        );
+
+    /// <summary>Notes whether the users may be out of date (<see cref="AccessState.IsStale"/>). Returns true if that is news.</summary>
+    public bool NoteStale(bool isStale) => Change(now => now.IsStale == isStale ? now : now with { IsStale = isStale });
+
+    private bool Change(Func<AccessState, AccessState> change)
+    {
+        lock (_lock)
+        {
+            var before = _now;
+            if (ReferenceEquals(_now = change(before), before))
+            {
+                return false;
+            }
+        }
+
+        Changed?.Invoke();
+        return true;
+    }
+}
+
+/// <summary>The users that a node judges by at one moment.</summary>
+/// <param name="Section">The users.</param>
+/// <param name="Cluster">The id of the cluster; <c>default</c> while the node has no topology.</param>
+/// <param name="IsStale">True if most members have not answered for longer than the node's options allow.</param>
+internal sealed record AccessState(AccessSection Section, ClusterId Cluster, bool IsStale)
+{
+    /// <summary>The state of a node without a topology.</summary>
+    public static readonly AccessState Unknown = new(AccessSection.Empty, default, IsStale: false);
+
+    /// <summary>True if the node has a topology.</summary>
+    public bool IsKnown => Cluster != default;
+}

@@ -1,0 +1,202 @@
+using System.Security.Cryptography;
+using Toystore.Core;
+using Toystore.Core.Access;
+using Toystore.Core.Placement;
+using Toystore.Node.Changes;
+
+namespace Toystore.Node.Access;
+
+/// <summary>
+/// Has changes of users agreed on. Each is a function of the newest topology, so two operators at once lose nothing. Orders that wait
+/// together become one document, and all documents in a row share one note of the history, which names no user.
+/// </summary>
+internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time)
+{
+    private const int WaitingMax = 1024;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly Right SetUser = Rights.Of("acl|setuser");
+
+    private readonly Lock _lock = new(); // guards the two fields below
+    private List<Waiting> _waiting = [];
+    private bool _isWorking;
+
+    /// <summary>Returns the section that an order makes of a topology's. Pure, but for a new key of sessions.</summary>
+    /// <exception cref="RuleException">The order is invalid, or is refused.</exception>
+    public static AccessSection Apply(Topology topology, AccessSection access, ReadyOrder order)
+    {
+        if (topology.Level.Number < ClusterLevel.OfAccess)
+        {
+            throw new RuleException(
+                $"The cluster is at level {topology.Level.Number}, and has users from level {ClusterLevel.OfAccess} on: finish its upgrade with `toystore cluster upgrade --finish`."
+            );
+        }
+
+        var next = access;
+        foreach (var change in order.Changes)
+        {
+            RequirePresence(next, change, order);
+            next = change.Rules is null ? next.Remove(change.Name, change.Role) : Set(next, change, order);
+        }
+
+        if (order.NeedsKey(access.Key) || (access.Key is null && next != access))
+        {
+            var bytes = RandomNumberGenerator.GetBytes(AccessSection.SessionKeyBytes);
+            next = next.With(new SessionKey(bytes, topology.Epoch.Number + 1, order.IsPrivate || access.Key?.IsPrivate == true));
+        }
+
+        if (next.Encode().Length > AccessSection.BytesMax)
+        {
+            throw new RuleException(
+                $"Users and roles have at most {AccessSection.BytesMax >> 10} KiB together: remove some, or put rules that they share into a role."
+            );
+        }
+
+        return order.Changes.Count == 0 || order.Force || order.HasToken || !next.IsEnforced || HasAdmin(next, order.HasAuthority)
+            ? next
+            : throw new RuleException(
+                "Nobody could change users afterwards: no user who can log in would have the right acl|setuser, and no member that answers has a token. Add an admin first (`toystore user add NAME --role admin`), or use --force."
+            );
+    }
+
+    /// <summary>True if a user can log in and change users.</summary>
+    public static bool HasAdmin(AccessSection access, bool hasAuthority) =>
+        access.Users.Any(user => user.CanLogIn(hasAuthority) && access.PermitOf(user).May(SetUser));
+
+    /// <summary>Has an order agreed on. Returns the problem, if any, and the epoch that has the changes.</summary>
+    public Task<(string? Problem, Epoch Epoch)> ChangeAsync(ReadyOrder order)
+    {
+        var waiting = new Waiting(order);
+        lock (_lock)
+        {
+            if (_waiting.Count >= WaitingMax)
+            {
+                return Task.FromResult<(string?, Epoch)>(("Too many changes are under way. Make it again in a moment.", default));
+            }
+
+            _waiting.Add(waiting);
+            if (_isWorking)
+            {
+                return waiting.Task;
+            }
+
+            _isWorking = true;
+        }
+
+        _ = WorkAsync();
+        return waiting.Task;
+    }
+
+    private static void RequirePresence(AccessSection access, UserChange change, ReadyOrder order)
+    {
+        // A user with this order's own birth is what an earlier attempt has left.
+        var present = (change.Role ? access.Roles : access.Users).FirstOrDefault(user => user.Name == change.Name);
+        if (change.New == true && present is not null && present.Birth != order.Birth)
+        {
+            throw new RuleException($"{change.Name} exists already: change it with `toystore user set`, or choose another name.");
+        }
+
+        if (change.New == false && present is null)
+        {
+            throw new RuleException(
+                $"There is no {(change.Role ? "role" : "user")} {change.Name}: `toystore user list` shows who there is."
+            );
+        }
+    }
+
+    private static AccessSection Set(AccessSection access, UserChange change, ReadyOrder order)
+    {
+        // Before the first user any certificate may do everything. That stays so until an operator narrows this user.
+        if (!access.IsEnforced && !change.Role && order.HasAuthority)
+        {
+            access = access.Set(User.Certificate, isRole: false, ["on", "+%admin"], order.Birth);
+        }
+
+        return access.Set(change.Name, change.Role, change.Rules!, order.Birth);
+    }
+
+    private static TopologyVerdict Judge(Topology topology, List<Waiting> all)
+    {
+        var access = topology.Access;
+        foreach (var each in all)
+        {
+            try
+            {
+                (access, each.Problem, each.WasProposed) = (Apply(topology, access, each.Order), null, true);
+            }
+            catch (RuleException problem)
+            {
+                each.Problem = each.WasProposed
+                    ? $"{problem.Message} Somebody else has changed users meanwhile, and this change may have been made before: look at the user."
+                    : problem.Message;
+            }
+        }
+
+        return access.Encode().AsSpan().SequenceEqual(topology.Access.Encode())
+            ? TopologyVerdict.Settled.Instance
+            : new TopologyVerdict.Next(topology.With(access)) { IsProgress = true };
+    }
+
+    private async Task WorkAsync()
+    {
+        while (Take() is { Count: > 0 } all)
+        {
+            using var limit = new CancellationTokenSource(Patience, time);
+            try
+            {
+                var outcome = await agreement.ChangeAsync("Users were changed.", edition => Judge(edition.Topology, all), limit.Token);
+                all.ForEach(each => each.SetResult((outcome.Problem ?? each.Problem, outcome.Newest?.Topology.Epoch ?? default)));
+            }
+            catch (OperationCanceledException)
+            {
+                const string Unknown =
+                    "Most of the members that decide do not answer, so the change may or may not be made: `toystore topology show` says who is away. Make it again when they are back.";
+                all.ForEach(each => each.SetResult((Unknown, default)));
+            }
+            catch (Exception mistake)
+            {
+                all.ForEach(each => each.TrySetException(mistake));
+            }
+        }
+    }
+
+    private List<Waiting> Take()
+    {
+        lock (_lock)
+        {
+            (var all, _waiting) = (_waiting, []);
+            _isWorking = all.Count > 0;
+            return all;
+        }
+    }
+
+    private sealed class Waiting(ReadyOrder order)
+        : TaskCompletionSource<(string? Problem, Epoch Epoch)>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public ReadyOrder Order => order;
+
+        public string? Problem { get; set; }
+
+        public bool WasProposed { get; set; }
+    }
+}
+
+/// <summary>An order whose passwords are hashed, with what is known of the members.</summary>
+/// <param name="Changes">The changes.</param>
+/// <param name="Birth">The <see cref="User.Birth"/> of the users that it creates.</param>
+internal sealed record ReadyOrder(IReadOnlyList<UserChange> Changes, ulong Birth)
+{
+    /// <summary>True to make the changes even if nobody could change users afterwards.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>True if some member is known to have a token.</summary>
+    public bool HasToken { get; init; }
+
+    /// <summary>True if some member is known to have an authority for clients.</summary>
+    public bool HasAuthority { get; init; }
+
+    /// <summary>True if all members are known to require TLS.</summary>
+    public bool IsPrivate { get; init; }
+
+    /// <summary>The test whether a key of sessions has to be replaced.</summary>
+    public Func<SessionKey?, bool> NeedsKey { get; init; } = static _ => false;
+}

@@ -1,0 +1,117 @@
+using Toystore.Core.Access;
+using Toystore.Node.Access;
+
+namespace Toystore.Server.Access;
+
+/// <summary>
+/// A client with its rights. These are looked up anew whenever the users have changed, so a connection or a page that stays open loses what
+/// its user loses. Safe to call from any thread.
+/// </summary>
+internal sealed class Caller(DoorAccess access, Identity identity, Origin origin)
+{
+    private volatile Judged? _judged;
+
+    /// <summary>The proof that the client has given.</summary>
+    public Identity Identity => identity;
+
+    /// <summary>The place from which the client comes.</summary>
+    public Origin Origin => origin;
+
+    /// <summary>The access control that has made this caller.</summary>
+    public DoorAccess Access => access;
+
+    /// <summary>The name of the user.</summary>
+    public string Name => Now.Name;
+
+    /// <summary>The rights at this moment; null for a stranger.</summary>
+    public Permit? Permit => identity.Session?.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
+
+    /// <summary>True unless the client is a stranger.</summary>
+    public bool IsIn => Permit is not null;
+
+    /// <summary>The audit log, if it is to have the use of some keys; null otherwise.</summary>
+    public AuditLog? DataAudit { get; } = access.Node?.Audit is { HasData: true } audit ? audit : null;
+
+    /// <summary>True if no request about data needs a check, or a line in the audit log.</summary>
+    public bool IsUnchecked => DataAudit is null && Permit is { IsUnrestricted: true };
+
+    private Judged Now => _judged is { } judged && ReferenceEquals(judged.State, access.Now) ? judged : Judge();
+
+    /// <summary>Returns an entry for the audit log.</summary>
+    public AuditEntry Entry(string command, string outcome) => new(Name, origin.Address, origin.Door, command, outcome);
+
+    /// <summary>Returns an entry for the audit log about a key or a channel.</summary>
+    public AuditEntry Entry(Right right, string outcome, ReadOnlySpan<byte> key) =>
+        Entry(right.Name, outcome) with
+        {
+            Key = access.Node?.Audit.Shown(key),
+        };
+
+    /// <summary>Makes sure that the caller has a right, and logs a refusal.</summary>
+    /// <exception cref="NotAllowedException">It has not.</exception>
+    public void Require(Right right)
+    {
+        if (Permit?.May(right) != true)
+        {
+            access.Refuse(Entry(right.Name, "refused"), "command", right.Name);
+            throw new NotAllowedException(
+                IsIn ? $"{Name} lacks the right '{right}'. An admin gives it with `toystore user set {Name} +{right}`." : Gone
+            );
+        }
+    }
+
+    /// <summary>Makes sure that the caller has a right for a use of a key. Logs a refusal, and the use if the audit log wants it.</summary>
+    /// <exception cref="NotAllowedException">It has not, or the audit log is strict and has no room.</exception>
+    public void Require(Right right, ReadOnlySpan<byte> key, KeyUse use, string? requestId = null)
+    {
+        if (Permit?.May(right, key, use) != true)
+        {
+            Require(right);
+            var entry = Entry(right, "refused", key);
+            access.Refuse(entry with { RequestId = requestId }, "key", entry.Key ?? "");
+            var verb = use switch
+            {
+                KeyUse.Write => "write",
+                KeyUse.Both => "read and write",
+                _ => "read",
+            };
+            throw new NotAllowedException($"{Name} may not {verb} this key with '{right}': no pattern of keys in its rules allows that.");
+        }
+
+        if (DataAudit?.Covers(key, use) == true && !Log(Entry(right, "allowed", key) with { RequestId = requestId }))
+        {
+            throw NotAllowedException.Unlogged();
+        }
+    }
+
+    /// <summary>Adds a line to the audit log. Returns false if it is missing, and the request must therefore be refused.</summary>
+    public bool Log(AuditEntry entry) => access.Node?.Audit is not { } log || log.Add(entry) || !log.IsStrict;
+
+    /// <summary>Adds the line of a change to the audit log, and waits for the disk. Returns false if the change must be refused.</summary>
+    public async ValueTask<bool> KeepAsync(AuditEntry entry) =>
+        access.Node?.Audit is not { } log || await log.KeepAsync(entry) || !log.IsStrict;
+
+    private string Gone => $"{Name} is logged in no more: the user was removed or switched off, or has another secret. Log in again.";
+
+    private Judged Judge()
+    {
+        var state = access.Now;
+        var (name, permit) = identity.Under(state, access.IsOpen);
+        return _judged = new Judged(state, name, permit);
+    }
+
+    private sealed record Judged(AccessState State, string Name, Permit? Permit);
+}
+
+/// <summary>A caller may not do what it has asked for; nothing was done. The message says why, and what to do.</summary>
+internal sealed class NotAllowedException(string message) : Exception(message)
+{
+    /// <summary>The sentence for a request that a strict audit log could not take.</summary>
+    public const string UnloggedText = "The audit log of this node cannot keep up, or cannot be written; nothing was done. Try again.";
+
+    /// <summary>True if the caller has the right, but a strict audit log could not take its line.</summary>
+    public bool IsUnlogged { get; private init; }
+
+    /// <summary>Returns the exception for a request that a strict audit log could not take.</summary>
+    public static NotAllowedException Unlogged() => new(UnloggedText) { IsUnlogged = true };
+}

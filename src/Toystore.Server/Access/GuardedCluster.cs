@@ -1,0 +1,238 @@
+using Microsoft.Extensions.DependencyInjection;
+using Toystore.Core;
+using Toystore.Core.Access;
+using Toystore.Node;
+using Toystore.Node.Access;
+
+namespace Toystore.Server.Access;
+
+/// <summary>
+/// The operators' interfaces as one caller may use them: the table of the rights that HTTP routes and the console's actions need. Each
+/// call asks anew, and fails with a <see cref="NotAllowedException"/>. Changes are in the audit log before they are made.
+/// </summary>
+/// <param name="cluster">The interfaces. A method of one that is missing must not be called.</param>
+/// <param name="caller">The caller.</param>
+internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
+    : IClusterView,
+        IClusterInspection,
+        IClusterKeys,
+        IClusterTopology,
+        IClusterChanges,
+        IClusterAccess,
+        INodeDrain
+{
+    /// <summary>The right to see the state of the cluster.</summary>
+    public static readonly Right Info = Rights.Of("info");
+
+    /// <summary>The right to see where a key is, and what each of its owners holds.</summary>
+    public static readonly Right Copies = Rights.Of("toy|copies");
+
+    /// <summary>The right to change members, and to repair and drain them.</summary>
+    public static readonly Right Change = Rights.Of("toy|cluster");
+
+    /// <summary>The right to see users.</summary>
+    public static readonly Right ListUsers = Rights.Of("acl|list");
+
+    /// <summary>The right to add and change users.</summary>
+    public static readonly Right SetUser = Rights.Of("acl|setuser");
+
+    /// <summary>The right to remove users.</summary>
+    public static readonly Right RemoveUser = Rights.Of("acl|deluser");
+
+    /// <summary>The right to ask what a user may do.</summary>
+    public static readonly Right DryRun = Rights.Of("acl|dryrun");
+
+    private static readonly Right Secrets = Rights.Of("toy|secrets");
+    private static readonly Right Audit = Rights.Of("toy|audit");
+
+    /// <inheritdoc/>
+    public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).View.StatusAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).View.RingAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<HintsReport> HintsAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).View.HintsAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<RepairReport> RepairAsync(int? slot = null, CancellationToken cancellationToken = default) =>
+        await With(Info).View.RepairAsync(slot, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<RepairReport> RepairNowAsync(int? slot = null, CancellationToken cancellationToken = default) =>
+        OrderAsync(Change, "repair", () => cluster.View.RepairNowAsync(slot, cancellationToken), static _ => true);
+
+    /// <inheritdoc/>
+    public async ValueTask<KeyPlacement> PlacementAsync(Key key, CancellationToken cancellationToken = default) =>
+        await With(Copies, key).View.PlacementAsync(key, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<HistoryReport> HistoryAsync(TimeSpan last, CancellationToken cancellationToken = default) =>
+        await With(Info).Inspection!.HistoryAsync(last, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<CopiesReport> CopiesAsync(Key key, CancellationToken cancellationToken = default) =>
+        await With(Copies, key).Inspection!.CopiesAsync(key, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<KeysReport> KeysAsync(CancellationToken cancellationToken = default) =>
+        await With(Secrets).Keys!.KeysAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<KeysReport> ChangeKeysAsync(KeyChange change, CancellationToken cancellationToken = default) =>
+        OrderAsync(
+            Secrets,
+            $"{(change.Step is "add" or "use" or "remove" ? change.Step : "change")} a key of the gossip",
+            () => cluster.Keys!.ChangeKeysAsync(change, cancellationToken),
+            static report => report.Done
+        );
+
+    /// <inheritdoc/>
+    public async ValueTask<TopologyReport> TopologyAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).Topology!.TopologyAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<TopologyHistory> TopologyHistoryAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).Topology!.TopologyHistoryAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<ForceReport> ForceTopologyAsync(ForceOrder order, CancellationToken cancellationToken = default) =>
+        OrderAsync(
+            Change,
+            $"force the topology {order.Epoch}",
+            () => cluster.Topology!.ForceTopologyAsync(order, cancellationToken),
+            static report => report.Done
+        );
+
+    /// <inheritdoc/>
+    public async ValueTask<ChangeReport> ChangeAsync(ChangeOrder order, CancellationToken cancellationToken = default) =>
+        order.PlanOnly
+            ? await With(Change).Changes!.ChangeAsync(order, cancellationToken)
+            : await OrderAsync(
+                Change,
+                string.Join(", ", order.Changes.Select(static change => $"{change.What} {change.Node}".TrimEnd())),
+                () => cluster.Changes!.ChangeAsync(order, cancellationToken),
+                static report => report.Done
+            );
+
+    /// <inheritdoc/>
+    public async ValueTask<MovesReport> MovesAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).Changes!.MovesAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<DrainReport> DrainReportAsync(CancellationToken cancellationToken = default) =>
+        await With(Info).Drain!.DrainReportAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<DrainReport> DrainAsync(CancellationToken cancellationToken = default) =>
+        OrderAsync(Change, "drain", () => cluster.Drain!.DrainAsync(cancellationToken), static _ => true);
+
+    /// <inheritdoc/>
+    public ValueTask<DrainReport> ResumeAsync(CancellationToken cancellationToken = default) =>
+        OrderAsync(Change, "resume", () => cluster.Drain!.ResumeAsync(cancellationToken), static _ => true);
+
+    /// <inheritdoc/>
+    public async ValueTask<UsersReport> UsersAsync(CancellationToken cancellationToken = default) =>
+        await With(ListUsers).Node!.UsersAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<UserChangeReport> ChangeUsersAsync(UserOrder order, CancellationToken cancellationToken = default)
+    {
+        foreach (var right in order.Changes.Select(static change => change.Rules is null ? RemoveUser : SetUser).Distinct())
+        {
+            caller.Require(right);
+        }
+
+        if (order.EndSessions || order.Changes.Count == 0)
+        {
+            caller.Require(SetUser);
+        }
+
+        return await ChangeUsersAsync(cluster.Node!, caller, order, waits: true, cancellationToken);
+    }
+
+    /// <summary>Changes users for a caller whose rights were checked (see <see cref="ClusterAccess"/>).</summary>
+    public static ValueTask<UserChangeReport> ChangeUsersAsync(
+        ToystoreNode node,
+        Caller caller,
+        UserOrder order,
+        bool waits,
+        CancellationToken cancellationToken
+    ) =>
+        !caller.Origin.IsPrivate && order.Changes.Any(ClusterAccess.HasPassword)
+            ? new(
+                new UserChangeReport(
+                    false,
+                    "Passwords are taken over TLS, or on the node's own machine: others may have read this one, so do not use it. `toystore user add` makes a secret, and sends only its hash.",
+                    []
+                )
+            )
+            : node.Users.ChangeUsersAsync(order, caller.Entry("", ""), waits, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<RightReport> MayAsync(
+        string user,
+        string right,
+        string? key = null,
+        CancellationToken cancellationToken = default
+    ) => await With(DryRun).Node!.MayAsync(user, right, key, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<AuditReport> AuditAsync(AuditQuery query, CancellationToken cancellationToken = default) =>
+        await With(Audit).Node!.AuditAsync(query, cancellationToken);
+
+    private ClusterServices With(Right right)
+    {
+        caller.Require(right);
+        return cluster;
+    }
+
+    private ClusterServices With(Right right, Key key)
+    {
+        caller.Require(right, key.Span, KeyUse.Read);
+        return cluster;
+    }
+
+    private async ValueTask<T> OrderAsync<T>(Right right, string what, Func<ValueTask<T>> change, Func<T, bool> isDone)
+    {
+        caller.Require(right);
+        var (entry, outcome) = (caller.Entry(right.Name, "ordered") with { Detail = what }, "failed");
+        try
+        {
+            var report = await caller.KeepAsync(entry) ? await change() : throw NotAllowedException.Unlogged();
+            outcome = isDone(report) ? "done" : outcome;
+            return report;
+        }
+        finally
+        {
+            caller.Log(entry with { Outcome = outcome });
+        }
+    }
+}
+
+/// <summary>The operators' interfaces that an application has. All but the first are null if it has not.</summary>
+internal sealed record ClusterServices(
+    IClusterView View,
+    IClusterKeys? Keys,
+    IClusterTopology? Topology,
+    IClusterChanges? Changes,
+    IClusterInspection? Inspection,
+    INodeDrain? Drain,
+    ToystoreNode? Node
+)
+{
+    /// <summary>Finds them among the services of an application.</summary>
+    public static ClusterServices Of(IServiceProvider services) =>
+        new(
+            services.GetRequiredService<IClusterView>(),
+            services.GetService<IClusterKeys>(),
+            services.GetService<IClusterTopology>(),
+            services.GetService<IClusterChanges>(),
+            services.GetService<IClusterInspection>(),
+            services.GetService<INodeDrain>(),
+            services.GetService<ToystoreNode>()
+        );
+}

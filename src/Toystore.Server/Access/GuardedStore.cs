@@ -1,0 +1,133 @@
+using Toystore.Core;
+using Toystore.Core.Access;
+
+namespace Toystore.Server.Access;
+
+/// <summary>The store as one caller may use it. Each call asks for its right anew, and listings show only what may be read.</summary>
+/// <param name="store">The store.</param>
+/// <param name="caller">The caller.</param>
+/// <param name="throws">True to refuse with a <see cref="NotAllowedException"/>; false to refuse with an outcome that is invalid.</param>
+internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) : IToystore
+{
+    /// <summary>The right to read a value.</summary>
+    public static readonly Right Get = Rights.Of("get");
+
+    /// <summary>The right to write a value.</summary>
+    public static readonly Right Set = Rights.Of("set");
+
+    /// <summary>The right to delete a key.</summary>
+    public static readonly Right Delete = Rights.Of("del");
+
+    /// <summary>The right to list keys.</summary>
+    public static readonly Right Scan = Rights.Of("scan");
+
+    /// <summary>The right to read the elements of any collection.</summary>
+    public static readonly Right Read = Rights.Of("toy|read");
+
+    /// <summary>The right to add elements to any collection.</summary>
+    public static readonly Right Add = Rights.Of("toy|add");
+
+    /// <summary>The right to remove elements from any collection.</summary>
+    public static readonly Right Remove = Rights.Of("toy|remove");
+
+    /// <inheritdoc/>
+    public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
+        Refusal(Get, key, KeyUse.Read) is { } problem
+            ? new ReadOutcome.Invalid(problem)
+            : await store.GetAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<WriteOutcome> PutAsync(
+        Key key,
+        Value value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Refusal(Set, key, UseOf(options), options) is { } problem
+            ? new WriteOutcome.Invalid(problem)
+            : await store.PutAsync(key, value, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<WriteOutcome> DeleteAsync(
+        Key key,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Refusal(Delete, key, UseOf(options), options) is { } problem
+            ? new WriteOutcome.Invalid(problem)
+            : await store.DeleteAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<WriteOutcome> UpdateAsync(
+        Key key,
+        Update update,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Refusal(Set, key, KeyUse.Both, options) is { } problem
+            ? new WriteOutcome.Invalid(problem)
+            : await store.UpdateAsync(key, update, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            caller.Require(Scan);
+        }
+        catch (NotAllowedException refusal) when (!throws)
+        {
+            return new ListOutcome.Invalid(refusal.Message);
+        }
+
+        return await ReadableKeys.ListAsync(store, caller, options ?? new ListOptions(), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Refusal(Read, key, KeyUse.Read) is { } problem
+            ? new ElementReadOutcome.Invalid(problem)
+            : await store.GetElementsAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (Refusal(Add, key, KeyUse.Write) ?? (options is { Replaces: true } ? Refusal(Delete, key, KeyUse.Write) : null)) is { } problem
+            ? new ElementWriteOutcome.Invalid(problem)
+            : await store.AddElementsAsync(key, type, elements, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public async ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) =>
+        Refusal(Remove, key, KeyUse.Write) is { } problem
+            ? new ElementWriteOutcome.Invalid(problem)
+            : await store.RemoveElementsAsync(key, names, cancellationToken);
+
+    // The outcome of a conditional write tells whether there is a value.
+    private static KeyUse UseOf(WriteOptions? options) => options?.Precondition is null ? KeyUse.Write : KeyUse.Both;
+
+    private string? Refusal(Right right, Key key, KeyUse use, WriteOptions? options = null)
+    {
+        try
+        {
+            caller.Require(right, key.Span, use, options?.RequestId?.ToString());
+            return null;
+        }
+        catch (NotAllowedException refusal) when (!throws)
+        {
+            return refusal.Message;
+        }
+    }
+}

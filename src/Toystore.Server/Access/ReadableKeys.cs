@@ -1,0 +1,121 @@
+using Toystore.Core;
+using Toystore.Core.Access;
+using Toystore.Storage;
+
+namespace Toystore.Server.Access;
+
+/// <summary>
+/// Listings of the keys that a caller may read. Nothing in a page depends on hidden keys: it is filled until it is full or the keys end,
+/// and goes on after the last key that it shows. A cursor that hid the last key looked at would not do, since an empty page with such a
+/// cursor says that there are keys with a prefix, letter by letter.
+/// </summary>
+internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
+{
+    private const int PageMin = 100;
+    private static readonly TimeSpan TimeoutUsual = TimeSpan.FromSeconds(10);
+    private static readonly Comparer<Key> InStoreOrder = Comparer<Key>.Create(StoreOrder.Compare);
+
+    private static readonly ListOutcome OutOfTime = new ListOutcome.Unavailable(
+        "No key that this user may read was found in time. Ask for a longer prefix, or with more time."
+    );
+
+    private readonly long _began = time.GetTimestamp();
+
+    /// <summary>Lists a page of the keys that a caller may read.</summary>
+    public static ValueTask<ListOutcome> ListAsync(
+        IToystore store,
+        Caller caller,
+        ListOptions options,
+        CancellationToken cancellationToken
+    ) =>
+        caller.Permit switch
+        {
+            null => new(new ListOutcome.Page([], null)),
+            { ReadsAll: true } => store.ListAsync(options, cancellationToken),
+            var permit => new ReadableKeys(store, permit, caller.Access.Time, options.Timeout ?? TimeoutUsual, cancellationToken).ListAsync(
+                options with
+                {
+                    Counts = false,
+                }
+            ),
+        };
+
+    // Lists each prefix that the patterns have, and merges the pages as far as all of them reach. Folders depend on the prefix of their
+    // listing, so with a delimiter that stays as it is.
+    private async ValueTask<ListOutcome> ListAsync(ListOptions options)
+    {
+        var prefixes = permit.ShownWithin(options.Prefix);
+        prefixes = prefixes.Count > 0 && !options.Delimiter.IsEmpty ? [options.Prefix.ToArray()] : prefixes;
+        var (order, shown) = (options.Order == ListOrder.Name ? Comparer<Key>.Default : InStoreOrder, new List<(Key Key, bool IsFolder)>());
+        for (var asked = options; prefixes.Count > 0; )
+        {
+            var pages = new List<ListOutcome.Page>();
+            foreach (var prefix in prefixes)
+            {
+                var outcome = await store.ListAsync(asked with { Prefix = prefix }, cancellationToken);
+                if (outcome is not ListOutcome.Page page)
+                {
+                    return outcome;
+                }
+
+                pages.Add(page);
+            }
+
+            var reached = pages.Select(static page => page.Next).OfType<Key>().Order(order).Cast<Key?>().FirstOrDefault();
+            var entries = pages
+                .SelectMany(static page =>
+                    page.Keys.Select(static key => (key, false)).Concat(page.Prefixes.Select(static key => (key, true)))
+                )
+                .Where(entry => reached is not { } last || order.Compare(entry.key, last) <= 0)
+                .OrderBy(static entry => entry.key, order);
+            foreach (var (key, isFolder) in entries)
+            {
+                var inside = isFolder
+                    ? await ListAsync(
+                        new ListOptions
+                        {
+                            Prefix = key.Memory,
+                            Order = ListOrder.Name,
+                            Limit = 1,
+                            R = options.R,
+                        }
+                    )
+                    : null;
+                if (inside is not (null or ListOutcome.Page))
+                {
+                    return inside;
+                }
+
+                if (isFolder ? inside is ListOutcome.Page { Keys.Count: > 0 } : permit.Shows(key.Span))
+                {
+                    shown.Add((key, isFolder));
+                }
+
+                if (shown.Count == options.Limit || (shown.Count > 0 && time.GetElapsedTime(_began) > timeout / 2))
+                {
+                    return PageOf(shown, shown[^1].Key);
+                }
+            }
+
+            if (reached is null)
+            {
+                break;
+            }
+
+            if (time.GetElapsedTime(_began) > timeout / (shown.Count > 0 ? 2 : 1))
+            {
+                return shown.Count > 0 ? PageOf(shown, shown[^1].Key) : OutOfTime;
+            }
+
+            asked = asked with { After = reached, Limit = Math.Clamp(4 * asked.Limit, PageMin, ListOptions.LimitMax) };
+        }
+
+        return PageOf(shown, null);
+    }
+
+    private static ListOutcome.Page PageOf(List<(Key Key, bool IsFolder)> shown, Key? next) =>
+        new([.. shown.Where(static entry => !entry.IsFolder).Select(static entry => entry.Key)], next)
+        {
+            Prefixes = [.. shown.Where(static entry => entry.IsFolder).Select(static entry => entry.Key)],
+        };
+}

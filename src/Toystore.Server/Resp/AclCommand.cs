@@ -1,0 +1,237 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Unicode;
+using Toystore.Core.Access;
+using Toystore.Node;
+using Toystore.Node.Commands;
+using Toystore.Server.Access;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>The <c>ACL</c> command, as Redis 7.0 has it. Users belong to the cluster, so a change holds at all members, and for good.</summary>
+/// <param name="access">The access control.</param>
+/// <param name="node">The node; null if the door stands in front of another store, which has no users.</param>
+/// <param name="commands">Returns the table of commands.</param>
+internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<CommandTable> commands)
+{
+    private const int BitsMax = 4096;
+    private const int RefusalsUsual = 10;
+
+    private static readonly Reply NoFile = new Reply.Error(
+        "ERR This Redis instance is not configured to use an ACL file. Every change of users is stored on all members at once; `toystore user import` reads such a file."
+    );
+
+    public IEnumerable<Command> All =>
+        [
+            new("acl", -2, RunAsync)
+            {
+                IsAlone = true,
+                Subcommands =
+                [
+                    ("CAT [<category>]", "Return the categories, or the commands of one."),
+                    ("DELUSER <username> [<username> ...]", "Remove users, and close their connections."),
+                    ("DRYRUN <username> <command> [<arg> ...]", "Say whether a user may send a request, without running it."),
+                    ("GENPASS [<bits>]", "Return a random secret, of 256 bits unless said otherwise."),
+                    ("GETUSER <username>", "Return the rules of a user."),
+                    ("LIST", "Return all users with their rules, a line each."),
+                    ("LOAD", "Return an error: there is no file of users."),
+                    ("LOG [<count> | RESET]", "Return the last refusals of this node, or forget them."),
+                    ("SAVE", "Return an error: users are stored when they are changed."),
+                    ("SETUSER <username> [<rule> ...]", "Create or change a user."),
+                    ("USERS", "Return the names of all users."),
+                    ("WHOAMI", "Return the user of this connection."),
+                ],
+            },
+        ];
+
+    private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
+    {
+        var section = access.Now.Section;
+        return (request.Text(1).ToUpperInvariant(), request.Count) switch
+        {
+            ("WHOAMI", 2) => Reply.Of(session.Caller.Name),
+            ("USERS", 2) => Texts(section.Users.Select(static user => user.Name)),
+            ("LIST", 2) => Texts(section.Users.Select(static user => user.ToLine())),
+            ("GETUSER", 3) => section.Find(request.Text(2)) is { } user ? Describe(user) : Reply.Null.Instance,
+            ("SETUSER", > 2) => await SetAsync(session, request),
+            ("DELUSER", > 2) => await RemoveAsync(session, request),
+            ("CAT", 2) => Texts(Rights.Categories),
+            ("CAT", 3) => Category(request.Text(2)),
+            ("GENPASS", 2 or 3) => Generate(request),
+            ("DRYRUN", > 3) => DryRun(section, request),
+            ("LOG", 2 or 3) => Log(request),
+            ("SAVE" or "LOAD", 2) => NoFile,
+            _ when commands().Find("acl"u8)!.NameOf(request) is not "acl" and var name => Errors.Arity(name),
+            _ => Errors.Subcommand("ACL", request.Text(1)),
+        };
+    }
+
+    private static Reply Text(string text) => new Reply.Bulk(Encoding.UTF8.GetBytes(text));
+
+    private static Reply Texts(IEnumerable<string> texts) => Reply.Of(texts.Select(Text));
+
+    private static Reply.Map Describe(User user) =>
+        new([
+            Text("flags"),
+            new Reply.Set([.. user.Flags.Select(Text)]),
+            Text("passwords"),
+            Texts(user.Secrets.Select(static hash => hash.TrimStart('#'))),
+            .. Describe(user.Selectors[0]),
+            Text("selectors"),
+            Reply.Of(user.Selectors.Skip(1).Select(static selector => (Reply)new Reply.Map(Describe(selector)))),
+        ]);
+
+    private static Reply[] Describe(Selector selector) =>
+        [
+            Text("commands"),
+            Text(string.Join(' ', selector.Commands)),
+            Text("keys"),
+            Text(string.Join(' ', selector.KeyRules)),
+            Text("channels"),
+            Text(string.Join(' ', selector.ChannelRules)),
+        ];
+
+    private static Reply Generate(RespRequest request)
+    {
+        var bits = 4L * SecretHashes.GeneratedChars;
+        return request.Count == 3 && !request.TryInteger(2, out bits) ? Errors.NotAnInteger
+            : bits is > 0 and <= BitsMax ? Text(RandomNumberGenerator.GetHexString((int)(bits + 3) / 4, lowercase: true))
+            : new Reply.Error(
+                $"ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to {BitsMax}"
+            );
+    }
+
+    private async ValueTask<Reply> SetAsync(RespSession session, RespRequest request)
+    {
+        var words = Enumerable.Range(3, request.Count - 3).Select(index => request[index]).ToList();
+        if (!words.TrueForAll(static word => Utf8.IsValid(word.Span)))
+        {
+            return new Reply.Error("ERR Rules are text in UTF-8: in a pattern, write ? for any other byte.");
+        }
+
+        var rules = words.ConvertAll(static word => Encoding.UTF8.GetString(word.Span));
+        return await ChangeAsync(session, [new UserChange(request.Text(2), rules)]) ?? Reply.Ok;
+    }
+
+    private async ValueTask<Reply> RemoveAsync(RespSession session, RespRequest request)
+    {
+        var names = Enumerable.Range(2, request.Count - 2).Select(index => request.Text(index)).Distinct().ToList();
+        var count = names.Count(name => access.Now.Section.Find(name) is not null);
+        return await ChangeAsync(session, names.ConvertAll(static name => new UserChange(name, null))) ?? new Reply.Integer(count);
+    }
+
+    // Returns the error; null once a majority of those who decide has the change.
+    private async ValueTask<Reply?> ChangeAsync(RespSession session, List<UserChange> changes)
+    {
+        if (node is null)
+        {
+            return new Reply.Error("ERR Users need a member of the cluster in this process: AddToystore");
+        }
+
+        var report = await GuardedCluster.ChangeUsersAsync(
+            node,
+            session.Caller,
+            new UserOrder(changes),
+            waits: false,
+            CancellationToken.None
+        );
+        return report.Done ? null : new Reply.Error($"ERR {report.Summary.ReplaceLineEndings(" ")}");
+    }
+
+    private Reply Category(string name) =>
+        Rights.Categories.Contains(name.ToLowerInvariant())
+            ? Texts(
+                Rights
+                    .All.Where(right => right.Categories.Contains(name.ToLowerInvariant()))
+                    .Select(static right => right.Name)
+                    .Where(right =>
+                        right.Split('|')[0] is var command
+                        && (command == "toy" || commands().Find(Encoding.ASCII.GetBytes(command)) is not null)
+                    )
+            )
+            : new Reply.Error($"ERR Unknown category '{Errors.Shown(name)}'");
+
+    // As in Redis, keys that a request uses without naming them are not looked at.
+    private Reply DryRun(AccessSection section, RespRequest outer)
+    {
+        var request = new WordList([.. outer.Kept().All.Skip(3)]);
+        if (section.Find(outer.Text(2)) is not { } user)
+        {
+            return new Reply.Error($"ERR User '{Errors.Shown(outer.Text(2))}' not found");
+        }
+
+        if (
+            commands().Find(request.Word(0)) is not { } command
+            || (
+                command is { IsForStrangers: false, Right.Subcommands.Length: > 0 }
+                && request.Count > 1
+                && command.Right.For(request) == command.Right
+            )
+        )
+        {
+            return new Reply.Error($"ERR Command '{Errors.Shown(request.Text(0))}' not found");
+        }
+
+        if (!command.Takes(request.Count))
+        {
+            return Errors.Arity(command.Name);
+        }
+
+        if (command.IsForStrangers)
+        {
+            return Reply.Ok;
+        }
+
+        var right = command.Right.For(request);
+        return section.PermitOf(user).Judge(right, request, command.KeysOf(request)) switch
+        {
+            (DenialKind.None, _) => Reply.Ok,
+            (DenialKind.Command, _) => Text($"This user has no permissions to run the '{right}' command"),
+            var (kind, word) => new Reply.Bulk(
+                (byte[])
+                    [
+                        .. "This user has no permissions to access the '"u8,
+                        .. request.Word(word),
+                        .. kind == DenialKind.Key ? "' key"u8 : "' channel"u8,
+                    ]
+            ),
+        };
+    }
+
+    private Reply Log(RespRequest request)
+    {
+        if (request.Count == 3 && request.Is(2, "RESET"u8))
+        {
+            access.Refusals.Clear();
+            return Reply.Ok;
+        }
+
+        var (count, now) = ((long)RefusalsUsual, access.Time.GetUtcNow());
+        return request.Count == 3 && !request.TryInteger(2, out count)
+            ? Errors.NotAnInteger
+            : Reply.Of(
+                access
+                    .Refusals.Newest(count)
+                    .Select(entry =>
+                        (Reply)
+                            new Reply.Map([
+                                Text("count"),
+                                new Reply.Integer(entry.Count),
+                                Text("reason"),
+                                Text(entry.Refusal.Reason),
+                                Text("context"),
+                                Text(entry.Refusal.Context),
+                                Text("object"),
+                                Text(entry.Refusal.What),
+                                Text("username"),
+                                Text(entry.Refusal.User),
+                                Text("age-seconds"),
+                                new Reply.Double(Math.Round((now - entry.At).TotalSeconds, 3)),
+                                Text("client-info"),
+                                Text(string.Create(CultureInfo.InvariantCulture, $"addr={entry.Address} user={entry.Refusal.User}")),
+                            ])
+                    )
+            );
+    }
+}

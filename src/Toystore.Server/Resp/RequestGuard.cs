@@ -1,0 +1,117 @@
+using Toystore.Core.Access;
+using Toystore.Node.Commands;
+using Toystore.Server.Access;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>Checks the requests of a connection against the rights of its caller, and writes what the audit log wants of them.</summary>
+internal static class RequestGuard
+{
+    private static readonly Reply Unlogged = new Reply.Error($"TRYAGAIN {NotAllowedException.UnloggedText}");
+
+    /// <summary>True if a request is allowed, and nothing of it is to be logged. Changes nothing, and allocates nothing.</summary>
+    public static bool Passes(this Caller caller, Command command, Words request)
+    {
+        if (caller.Permit is not { } permit || (!permit.IsUnrestricted && DenialOf(permit, command, request).IsThere))
+        {
+            return false;
+        }
+
+        return caller.DataAudit is null || !HasLogged(caller, command, request);
+    }
+
+    /// <summary>Returns the error for a request that is not allowed, and logs that; null if it is allowed.</summary>
+    /// <param name="caller">The caller.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="isQueued">True if the request is of a transaction.</param>
+    public static Reply? Refusal(this Caller caller, Command command, Words request, bool isQueued = false)
+    {
+        if (command.IsForStrangers)
+        {
+            return null;
+        }
+
+        if (caller.Permit is not { } permit)
+        {
+            command.Calls.Reject();
+            return caller.Access.Starting().Delay is { } delay ? new Reply.Error($"LOADING {delay}") : Errors.Stranger;
+        }
+
+        if (permit.IsUnrestricted || DenialOf(permit, command, request) is not { IsThere: true } denial)
+        {
+            return null;
+        }
+
+        command.Calls.Reject();
+        var right = command.Right.For(request);
+        var (entry, reason) = denial.Kind switch
+        {
+            DenialKind.Key => (caller.Entry(right, "refused", request.Word(denial.Word)), "key"),
+            DenialKind.Channel => (caller.Entry(right, "refused", request.Word(denial.Word)), "channel"),
+            _ => (caller.Entry(right.Name, "refused"), "command"),
+        };
+        caller.Access.Refuse(entry, reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
+        return denial.ToError(right, request);
+    }
+
+    /// <summary>Logs the use of keys by a request that is about to run. Returns an error if it must not, since a line is missing.</summary>
+    public static Reply? LogUse(this Caller caller, Command command, Words request)
+    {
+        if (caller.DataAudit is not { } audit || command.IsForStrangers)
+        {
+            return null;
+        }
+
+        var right = command.Right.For(request);
+        var (use, isKept) = (right.FirstUse(request), !UsesUnnamed(command) || caller.Log(caller.Entry(right.Name, "allowed")));
+        foreach (var index in command.KeysOf(request))
+        {
+            isKept &= !audit.Covers(request.Word(index), use) || caller.Log(caller.Entry(right, "allowed", request.Word(index)));
+            use = right.Others;
+        }
+
+        return isKept ? null : Unlogged;
+    }
+
+    /// <summary>Logs the refusal of a command that a script has called, if that has ended the script.</summary>
+    public static void NoteScriptRefusal(this Caller caller, Reply reply)
+    {
+        if (reply is Reply.Error(var text) && text.StartsWith(Denial.OfScripts, StringComparison.Ordinal))
+        {
+            var entry = caller.Entry("eval", "refused") with { Detail = "a script has called a command that is not allowed" };
+            caller.Access.Refuse(entry, "command", "eval", "lua");
+        }
+    }
+
+    /// <summary>Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.</summary>
+    public static string? UserOfScripts(this Caller caller) => caller.Permit is { IsUnrestricted: true } ? null : caller.Name;
+
+    private static Denial DenialOf(Permit permit, Command command, Words request)
+    {
+        var right = command.Right.For(request);
+        return permit.Judge(right, request, command.KeysOf(request)) is { IsThere: true } denial ? denial
+            : command.IsAlone ? permit.JudgeUnnamed(right, request)
+            : default;
+    }
+
+    // Scripts and SORT may use any key, so the door cannot tell whether one of them is logged.
+    private static bool UsesUnnamed(Command command) => command.Store is { ReadsAnyKey: true } || command.IsScript;
+
+    private static bool HasLogged(Caller caller, Command command, Words request)
+    {
+        var right = command.Right.For(request);
+        var use = right.FirstUse(request);
+        foreach (var index in command.KeysOf(request))
+        {
+            if (caller.DataAudit!.Covers(request.Word(index), use))
+            {
+                return true;
+            }
+
+            use = right.Others;
+        }
+
+        return UsesUnnamed(command);
+    }
+}

@@ -1,0 +1,74 @@
+using Microsoft.Playwright;
+using Toystore.EndToEnd.Processes;
+
+namespace Toystore.EndToEnd.Console;
+
+/// <summary>Logging in, and the page of users, in a real browser.</summary>
+public sealed class UsersTests : RealProcessTests
+{
+    private const string Token = "the-token-of-this-cluster";
+
+    [Fact]
+    public async Task An_admin_adds_a_user_who_sees_only_its_keys_and_is_out_when_it_is_removed()
+    {
+        var cluster = await StartClusterAsync(
+            new ClusterShape(1)
+            {
+                N = 1,
+                Token = Token,
+                Durability = "os",
+            }
+        );
+        using var client = cluster[1].Connect();
+        await client.PutAsync("shop:cart", new Value("bread"u8.ToArray()), cancellationToken: Cancel);
+        await client.PutAsync("salaries", new Value("high"u8.ToArray()), cancellationToken: Cancel);
+        Assert.True((await client.ChangeUsersAsync(new([new("ada", ["on", ">a long password", "+%admin"])]), Cancel)).Done);
+
+        await using var browser = await Browser.StartAsync();
+        var admin = await browser.OpenAsync(cluster[1].Http, "users");
+        await LogInAsync(admin, "ada", "a wrong password");
+        await admin.SeesAsync("The name or the secret is wrong");
+        await admin.TakePictureAsync("login");
+        await LogInAsync(admin, "ada", "a long password");
+        await admin.Page.GetByLabel("Name", new() { Exact = true }).FillAsync("shop");
+        await admin.Page.GetByLabel("Keys, like").FillAsync("shop:*");
+        await admin.Button("Add").ClickAsync();
+        var secret = await admin.Page.Locator(".secret").InnerTextAsync();
+        await admin.Page.GetByLabel("Who").FillAsync("shop");
+        await admin.Page.GetByLabel("Command").FillAsync("del");
+        await admin.Page.GetByLabel("Key or channel").FillAsync("cart/1");
+        await admin.Button("Ask").ClickAsync();
+        await admin.SeesAsync("No, shop may not del cart/1");
+        await admin.TakePictureAsync("users");
+
+        var shop = await browser.OpenAsync(cluster[1].Http, "keys?view=list&key=shop:cart");
+        await LogInAsync(shop, "shop", secret);
+        await shop.SeesAsync(shop.Page.GetByRole(AriaRole.Link, new() { Name = "shop:cart" }));
+        await shop.SeesAsync(shop.Button("Read again"));
+        await shop.TakePictureAsync("reader");
+        foreach (
+            var hidden in (ILocator[])
+                [shop.Page.GetByText("salaries"), shop.Button("Delete"), shop.Button("Save"), shop.Page.GetByText("Users")]
+        )
+        {
+            Assert.Equal(0, await hidden.CountAsync());
+        }
+
+        await shop.GoToAsync("keys?key=salaries");
+        await shop.SeesAsync("shop may not read this key");
+
+        await admin.Button("Remove shop").ClickAsync();
+        await admin.Button("Remove").ClickAsync();
+        await admin.SeesAsync("shop is removed.");
+        await shop.SeesAsync("Log in to Toystore");
+        await admin.Button("Log out").ClickAsync();
+        await admin.SeesAsync("Log in to Toystore");
+    }
+
+    private static async Task LogInAsync(Browser.Visit visit, string name, string secret)
+    {
+        await visit.Page.GetByLabel("User").FillAsync(name);
+        await visit.Page.GetByLabel("Secret").FillAsync(secret);
+        await visit.Button("Log in").ClickAsync();
+    }
+}

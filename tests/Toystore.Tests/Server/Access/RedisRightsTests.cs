@@ -1,0 +1,265 @@
+using Toystore.Core.Access;
+using Toystore.Node.Commands;
+using Toystore.Tests.Server.Resp;
+
+namespace Toystore.Tests.Server.Access;
+
+/// <summary>Users at the Redis door, and the ways around their rights that have to be closed.</summary>
+public sealed class RedisRightsTests
+{
+    private const string NoKey = "-NOPERM this user has no permissions to access one of the keys used as arguments";
+
+    [Fact]
+    public async Task Every_command_and_subcommand_has_a_right_without_which_it_is_refused()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "~* &*");
+        await using var client = await server.ConnectAsync("u");
+        foreach (var command in server.Resp.Commands.All.Where(static command => !command.IsForStrangers))
+        {
+            var subcommands = command.Subcommands.Select(static each => each.Usage.Split(' ')[0]).Where(static word => word[0] != '(');
+            foreach (var name in subcommands.Select(word => $"{command.Name}|{word.ToLowerInvariant()}").Append(command.Name).Distinct())
+            {
+                var words = name.Split('|')
+                    .Concat(Enumerable.Repeat("1", 9))
+                    .Take(Math.Max(Math.Abs(command.Arity), name.Split('|').Length));
+                Assert.Equal(
+                    $"-NOPERM this user has no permissions to run the '{name}' command",
+                    await client.AskAsync(string.Join(' ', words))
+                );
+            }
+        }
+
+        Assert.All(StoreCommands.All.Where(static command => command.Users != CommandUsers.Nodes), static command =>
+            Assert.NotNull(Rights.Find(command.Name))
+        );
+        Assert.All(
+            server.Resp.Commands.All.Where(static command => command is { Writes: true, KeyFirst: > 0, Right.Subcommands: [] }),
+            static command =>
+                Assert.True(
+                    command.Name == "xreadgroup" || ((command.Right.First | command.Right.Others) & KeyUse.Write) != 0,
+                    command.Name
+                )
+        );
+    }
+
+    [Theory]
+    [InlineData("GET secret", NoKey)]
+    [InlineData("SET secret 1", NoKey)]
+    [InlineData("SET price 1", NoKey)]
+    [InlineData("SET log 1 GET", NoKey)]
+    [InlineData("SET log 1", "+OK")]
+    [InlineData("MGET mine secret", NoKey)]
+    [InlineData("COPY secret mine", NoKey)]
+    [InlineData("TOY.GET secret", NoKey)]
+    [InlineData("TOY.PUT price 1", NoKey)]
+    [InlineData("TOY.CONSISTENCY 1 1 GET secret", NoKey)]
+    [InlineData("OBJECT ENCODING secret", NoKey)]
+    [InlineData("ZUNIONSTORE mine 1 secret", NoKey)]
+    [InlineData("SORT mine LIMIT 0 1 STORE secret", NoKey)]
+    [InlineData("SORT mine BY nosort GET secre*", "-ERR GET option of SORT denied")]
+    [InlineData("SORT mine BY nosort GET #", "[]")]
+    [InlineData("FLUSHALL", "-NOPERM this user has no permissions to write all keys")]
+    [InlineData("EVAL return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
+    [InlineData("EVAL_RO return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
+    [InlineData("EVAL return(redis.call('del','mine')) 0", "-ERR The user executing the script can't run")]
+    [InlineData("EVAL return(redis.call('publish','other','x')) 0", "-ERR The user executing the script can't publish")]
+    [InlineData("EVAL return(redis.call('sort','mine','get','s*')) 0", "-ERR GET option of SORT denied")]
+    [InlineData("EVAL return(redis.call('get','price')) 0", "1")]
+    [InlineData("TOY.CONSISTENCY 1 1 EVAL return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
+    [InlineData("PUBLISH other x", "-NOPERM this user has no permissions to access one of the channels")]
+    [InlineData("PSUBSCRIBE *", "-NOPERM this user has no permissions to access one of the channels")]
+    [InlineData("KEYS *", "[price]")]
+    [InlineData("RANDOMKEY", "price")]
+    [InlineData("DBSIZE", ":1")]
+    [InlineData("SCAN 0 COUNT 2", "[0 [price]]")]
+    [InlineData("CLUSTER GETKEYSINSLOT 12182 10", "[]")]
+    [InlineData("CLUSTER COUNTKEYSINSLOT 12182", ":0")]
+    [InlineData("ACL WHOAMI", "u")]
+    public async Task A_user_gets_at_its_keys_and_channels_only(string request, string reply)
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all -del ~mine* %R~price* %W~log* &news");
+        await using var admin = await server.ConnectAsync();
+        Assert.Equal("+OK", await admin.AskAsync("MSET secret 1 price 1 foo 1")); // foo is in slot 12182
+        await using var client = await server.ConnectAsync("u");
+        var words = request.Split(' ');
+        await client.SendAsync($"*{words.Length}\r\n{string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"))}");
+        Assert.StartsWith(reply, await client.ReplyAsync(), StringComparison.Ordinal);
+        Assert.Equal("[1 1 1]", await admin.AskAsync("MGET secret price foo"));
+    }
+
+    [Fact]
+    public async Task A_transaction_is_checked_when_it_is_queued_when_it_runs_and_in_its_scripts()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~a*");
+        await using var client = await server.ConnectAsync("u");
+        Assert.Equal(
+            $"+OK; +QUEUED; {NoKey}; -EXECABORT",
+            (await AskAsync(client, "MULTI; SET a 1; SET b 1; EXEC")).Split(" Transaction")[0]
+        );
+        Assert.Contains(
+            "can't access",
+            await AskAsync(client, "MULTI; EVAL \"return redis.call('set','b','1')\" 0; EXEC"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("+OK; +QUEUED", await AskAsync(client, "MULTI; SET a 1"));
+        await server.ChangeAsync("u", ["-set"]);
+        Assert.StartsWith("-EXECABORT Transaction discarded because of: NOPERM", await client.AskAsync("EXEC"), StringComparison.Ordinal);
+        Assert.Equal(":0", await client.AskAsync("EXISTS a"));
+    }
+
+    [Theory]
+    [InlineData("PING", null, true)]
+    [InlineData("PING", "off", true)]
+    [InlineData("PING", "resetpass", true)]
+    [InlineData("PING", "-set", false)]
+    [InlineData("SUBSCRIBE news", "resetchannels", true)]
+    [InlineData("SUBSCRIBE news", "-subscribe", true)]
+    [InlineData("SUBSCRIBE news", "&more", false)]
+    [InlineData("BLPOP a 0", "resetkeys", true)]
+    public async Task A_connection_is_closed_when_its_user_may_not_go_on(string request, string? rule, bool isClosed)
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~a &news");
+        await using var client = await server.ConnectAsync("u");
+        await client.SendAsync($"{request}\r\n");
+        _ = request.StartsWith("BLPOP", StringComparison.Ordinal) ? "" : await client.ReplyAsync();
+        await using var admin = await server.ConnectAsync();
+        await Storage.Redis.RedisServer.UntilAsync("the request has begun", async () =>
+            !request.StartsWith("BLPOP", StringComparison.Ordinal)
+            || (await admin.AskAsync("CLIENT LIST")).Contains("flags=b", StringComparison.Ordinal)
+        );
+        await server.ChangeAsync("u", rule is null ? null : [rule]);
+        if (isClosed)
+        {
+            await client.Served.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, TestContext.Current.CancellationToken);
+        }
+        else
+        {
+            Assert.Contains("pong", await client.AskAsync("PING"), StringComparison.OrdinalIgnoreCase);
+        }
+    }
+
+    [Fact]
+    public async Task With_the_first_user_a_node_without_a_token_asks_those_who_are_connected_already()
+    {
+        await using var server = await GuardedServer.StartAsync(hasToken: false);
+        await using var client = server.Resp.Connect();
+        Assert.StartsWith(
+            "default; -ERR Nobody could change users",
+            await AskAsync(client, "ACL WHOAMI; ACL SETUSER u on"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            "+OK; -NOAUTH Authentication required.; +OK; u",
+            await AskAsync(client, $"ACL SETUSER u on >{GuardedServer.Secret} +%admin; GET a; AUTH u {GuardedServer.Secret}; ACL WHOAMI")
+        );
+        Assert.Equal(
+            "+OK; +RESET; default; +PONG",
+            await AskAsync(client, "ACL SETUSER default on nopass +%reader; RESET; ACL WHOAMI; PING")
+        );
+    }
+
+    [Fact]
+    public async Task The_token_may_do_everything_whatever_becomes_of_the_user_default()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await using var client = await server.ConnectAsync();
+        Assert.Equal(
+            "+OK; +OK; token; +OK",
+            await AskAsync(client, $"ACL SETUSER default off -@all; AUTH default {GuardedServer.Token}; ACL WHOAMI; SET a 1")
+        );
+    }
+
+    [Fact]
+    public async Task A_password_is_taken_from_this_machine_only_and_is_found_in_no_log()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await using var far = await server.ConnectAsync(from: "10.0.0.7");
+        Assert.StartsWith("-ERR Passwords are taken over TLS", await far.AskAsync("ACL SETUSER u on >hunter2"), StringComparison.Ordinal);
+        await using var near = await server.ConnectAsync();
+        await AskAsync(near, "ACL SETUSER u on >hunter2 +@all; ACL SETUSER u hunter2; AUTH hunter2 u");
+        Assert.StartsWith("[user u on $pbkdf2-sha256$600000$", await near.AskAsync("ACL LIST"), StringComparison.Ordinal);
+        Assert.Equal("+OK", await far.AskAsync("AUTH u hunter2"));
+        var logs = await AskAsync(near, "SLOWLOG GET; ACL LOG") + string.Concat(await server.AuditAsync());
+        Assert.Contains("? redis auth refused", logs, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", logs, StringComparison.Ordinal);
+        Assert.DoesNotContain("pbkdf2", logs, StringComparison.Ordinal);
+        Assert.StartsWith("+OK; -WRONGPASS", await AskAsync(near, "ACL SETUSER u <hunter2; AUTH u hunter2"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_slow_log_shows_a_user_with_some_keys_only_its_own_requests()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~a");
+        await using var admin = await server.ConnectAsync();
+        await using var client = await server.ConnectAsync("u");
+        await admin.AskAsync("BLPOP secret 0.02");
+        Assert.Contains("secret", await admin.AskAsync("SLOWLOG GET"), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", await client.AskAsync("SLOWLOG GET"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_audit_log_has_changes_refusals_and_the_use_of_named_keys_through_every_door()
+    {
+        await using var server = await GuardedServer.StartAsync(static node => node.Audit.Data = "read=cards/,write=orders/");
+        await server.SetAsync("u", "+%writer ~cards/* ~orders/*");
+        await using var client = await server.ConnectAsync("u");
+        await AskAsync(
+            client,
+            "SET orders/1 VALUE; GET orders/1; SET cards/1 VALUE; GET cards/1; GET other; MULTI; DEL orders/2; EXEC; FLUSHALL"
+        );
+        await server.SendAsync("u", "GET /v1/keys/cards/2");
+        await server.SendAsync("u", "GET /v1/keys?prefix=cards/", null, ("User-Agent", "toystore-export"));
+        await server.SendAsync("token", "POST /v1/cluster/repair");
+        await using var admin = await server.ConnectAsync();
+        await admin.AskAsync("FLUSHALL");
+        Assert.Equal(
+            [
+                "application node acl|setuser ordered user u on ~cards/* ~orders/* resetchannels -@all +%writer, with other secrets",
+                "application node acl|setuser done user u on ~cards/* ~orders/* resetchannels -@all +%writer, with other secrets",
+                "u redis set allowed orders/1",
+                "u redis get allowed cards/1",
+                "u redis get refused other",
+                "u redis del allowed orders/2",
+                "u redis flushall refused",
+                "u http get allowed cards/2",
+                "u http scan allowed cards/ export",
+                "token http auth allowed",
+                "token http toy|cluster ordered repair",
+                "token http toy|cluster done repair",
+                "token redis auth allowed",
+                "token redis flushall ordered",
+            ],
+            await server.AuditAsync()
+        );
+    }
+
+    [Fact]
+    public async Task A_strict_audit_log_that_cannot_be_written_lets_users_be_removed_and_nothing_else_be_changed()
+    {
+        await using var server = await GuardedServer.StartAsync(static node => node.Audit.Strict = true);
+        await server.SetAsync("u", "+@all");
+        await server.AuditAsync();
+        Directory.Move(Path.Combine(server.Folder, "audit"), Path.Combine(server.Folder, "aside"));
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "audit"), "", TestContext.Current.CancellationToken);
+        await using var admin = await server.ConnectAsync();
+        Assert.StartsWith("-ERR The audit log cannot be written", await admin.AskAsync("ACL SETUSER v on"), StringComparison.Ordinal);
+        Assert.Equal(503, (await server.SendAsync("token", "POST /v1/node/drain")).Status);
+        Assert.Equal(":1", await admin.AskAsync("ACL DELUSER u"));
+    }
+
+    private static async Task<string> AskAsync(RespClient client, string requests)
+    {
+        var replies = new List<string>();
+        foreach (var request in requests.Split("; "))
+        {
+            replies.Add(await client.AskAsync(request));
+        }
+
+        return string.Join("; ", replies);
+    }
+}
