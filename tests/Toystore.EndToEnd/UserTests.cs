@@ -59,6 +59,7 @@ public sealed partial class UserTests : RealProcessTests
             .Select(name => (Name: name, Info: redis.Ask("COMMAND", "INFO", name)))
             .Where(static command => !command.Info.Contains("movablekeys", StringComparison.Ordinal))
             .Select(static command => (command.Name, Arity: int.Parse(command.Info.Split("\r\n")[4][1..], null)))
+            .Select(static command => command.Name == "pfmerge" ? command with { Arity = -3 } : command) // see docs/rights.md
             .ToArray();
         await RedisComparison.RunAsync(ports, 2, Draw(new Random(1), categories, shared, simple), static (_, reply) => reply, Cancel);
     }
@@ -142,7 +143,7 @@ public sealed partial class UserTests : RealProcessTests
         await cluster.KillAllAsync();
         var alone = Keep(
             RunningProcess.Toystore(
-                cluster[2].ServeWords("--data", cluster[2].DataDirectory, "--listen-http", $"0.0.0.0:{cluster[2].HttpPort}")
+                cluster[2].ServeWords("--data", cluster[2].DataDirectory, "--http", $"0.0.0.0:{cluster[2].HttpPort}")
             )
         );
         await Patience.UntilAsync(

@@ -50,7 +50,7 @@ internal sealed record Selector
     public Selector With(string rule, bool isStored) =>
         rule.ToLowerInvariant() switch
         {
-            _ when rule.AsSpan().ContainsAny(" \t\r\n\v\f\0") => throw RuleException.Syntax(),
+            _ when rule.Any(static c => c is ' ' or '\0' or (>= '\t' and <= '\r')) => throw RuleException.Syntax(),
             "allkeys" or "~*" => this with { Keys = [(Everything, KeyUse.Both)] },
             "resetkeys" => this with { Keys = [] },
             "allchannels" or "&*" => this with { Channels = [Everything] },

@@ -59,7 +59,8 @@ internal sealed class HttpDoor(
         }
         else if (path.StartsWith("/health/", StringComparison.Ordinal))
         {
-            handling = _health.Handle(context, path[8..]); // the programs that watch a node have no secret
+            // The programs that watch a node have no secret. A target like /health/../v1/keys is not theirs.
+            handling = context.Request.Path.StartsWithSegments("/health") ? _health.Handle(context, path[8..]) : AdmitAsync(context, target);
         }
         else if (
             path.StartsWith("/v1/", StringComparison.Ordinal)
@@ -101,7 +102,9 @@ internal sealed class HttpDoor(
                 : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
         }
 
-        return new OriginalRoutes(StoreOf(caller, context), options, rooms).Handle(context, path);
+        return path.StartsWith("/health/", StringComparison.Ordinal)
+            ? Answer.Problem(context, Problem.NoSuchPath)
+            : new OriginalRoutes(StoreOf(caller, context), options, rooms).Handle(context, path);
     }
 
     private ValueTask Versioned(HttpContext context, Target target, ReadOnlySpan<char> path, Caller caller)

@@ -1,4 +1,3 @@
-using Toystore.Core.Access;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Server.Access;

@@ -234,7 +234,7 @@ public sealed class HttpRightsTests
         Assert.Equal((status, 200), ((await server.SendAsync(null, request)).Status, (await server.SendAsync("u", request)).Status));
     }
 
-    private static HttpContent? BodyOf(string request) =>
+    private static ByteArrayContent? BodyOf(string request) =>
         request switch
         {
             "POST /" => new FormUrlEncodedContent([new("key", "k"), new("value", "v")]),
