@@ -142,9 +142,7 @@ public sealed partial class UserTests : RealProcessTests
         // Alone, right after a crash, and at an address that others reach.
         await cluster.KillAllAsync();
         var alone = Keep(
-            RunningProcess.Toystore(
-                cluster[2].ServeWords("--data", cluster[2].DataDirectory, "--http", $"0.0.0.0:{cluster[2].HttpPort}")
-            )
+            RunningProcess.Toystore(cluster[2].ServeWords("--data", cluster[2].DataDirectory, "--http", $"0.0.0.0:{cluster[2].HttpPort}"))
         );
         await Patience.UntilAsync(
             "n2 knows ada",
@@ -182,12 +180,19 @@ public sealed partial class UserTests : RealProcessTests
                     "ACL",
                     "DRYRUN",
                     "u",
-                    .. random.Next(3) == 0 ? RedisComparison.Draw(random, Pick(Requests), kinds) : [name, .. random.GetItems(Keys, words)],
+                    .. random.Next(3) == 0 ? Request(Pick(Requests)) : [name, .. random.GetItems(Keys, words)],
                 ];
             }
         }
 
         T Pick<T>(params T[] among) => among[random.Next(among.Length)];
+
+        // A word too many or too few makes a subcommand and XREAD invalid, which DRYRUN does not notice.
+        string[] Request(string pattern) =>
+            pattern.StartsWith("XREAD", StringComparison.Ordinal)
+            || rights.Any(right => right.StartsWith($"{pattern.Split(' ')[0]}|", StringComparison.OrdinalIgnoreCase))
+                ? [.. pattern.Split(' ').Select(word => kinds.TryGetValue(word, out var values) ? Pick(values) : word)]
+                : RedisComparison.Draw(random, pattern, kinds);
 
         IEnumerable<string> Rules(int depth) =>
             Enumerable
