@@ -178,6 +178,12 @@ public interface IStore : IAsyncDisposable
     ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken);
 
     /// <summary>
+    /// Removes the earlier forms of the records of <see cref="StoreArea.System"/> in slot 0 from the store's files, as far as these are its
+    /// own and no snapshot needs them. May take seconds, during which scans wait. Returns false if the disk refused.
+    /// </summary>
+    ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) => new(true);
+
+    /// <summary>
     /// Makes a consistent copy of the store, which can be opened, in a directory that must not exist yet. The copy has all completed
     /// writes. Its files are hard links where the disk supports them.
     /// </summary>

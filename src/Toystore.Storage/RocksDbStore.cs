@@ -354,6 +354,10 @@ public sealed class RocksDbStore : IStore
         new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot(SlotRange.All))], _scans);
 
     /// <inheritdoc/>
+    public ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) =>
+        new(_scans.RunAsync(_shards[0].EraseReplacedSystemRecords, cancellationToken));
+
+    /// <inheritdoc/>
     public async ValueTask CheckpointAsync(string directory, CancellationToken cancellationToken) =>
         await _scans.RunAsync(
             () =>

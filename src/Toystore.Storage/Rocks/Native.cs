@@ -228,6 +228,25 @@ internal static unsafe partial class Native
     [LibraryImport(Library)]
     public static partial void rocksdb_flush(nint db, nint options, byte** error);
 
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_compactoptions_create();
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_destroy(nint options);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_bottommost_level_compaction(nint options, byte value);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compact_range_opt(
+        nint db,
+        nint options,
+        byte* first,
+        nuint firstLength,
+        byte* last,
+        nuint lastLength
+    );
+
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int rocksdb_property_int(nint db, string name, ulong* value);
 

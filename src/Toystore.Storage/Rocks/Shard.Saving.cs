@@ -11,6 +11,7 @@ internal sealed unsafe partial class Shard
     private const long LogBytesMost = 256 << 20;
     private const long UnsyncedBytesFew = 32 << 10;
     private const int SyncsAhead = 4;
+    private const byte MergeLastLevelToo = 2; // rocksdb/options.h, BottommostLevelCompaction::kForce
 
     // Locks are taken in this order: _trimming, _writing, _saving.
     private readonly Lock _trimming = new(); // held while files of the log come and go
@@ -83,6 +84,46 @@ internal sealed unsafe partial class Shard
             {
                 _isCopied = false;
             }
+        }
+    }
+
+    /// <summary>
+    /// Deletes the log, and merges the sorted files that have records of <see cref="StoreArea.System"/>, so that only the present form of
+    /// each is left. Returns false if the disk refused.
+    /// </summary>
+    public bool EraseReplacedSystemRecords()
+    {
+        if (!_gate.TryEnter())
+        {
+            return false;
+        }
+
+        try
+        {
+            lock (_trimming)
+            {
+                if (Trouble is not null || (_log!.Length > 0 && !TryTrimLog()))
+                {
+                    return false;
+                }
+            }
+
+            // Merging reports no error of its own, but RocksDB counts it.
+            var errors = Property("rocksdb.background-errors");
+            var (first, last) = ((byte)StoreArea.System, (byte)(StoreArea.System + 1));
+            var options = Native.rocksdb_compactoptions_create();
+            Native.rocksdb_compactoptions_set_bottommost_level_compaction(options, MergeLastLevelToo);
+            Native.rocksdb_compact_range_opt(_db, options, &first, 1, &last, 1);
+            Native.rocksdb_compactoptions_destroy(options);
+            return Property("rocksdb.background-errors") == errors;
+        }
+        catch (Exception problem) when (ShardLog.IsOfDisk(problem))
+        {
+            return !Fails(NativeError.Of(problem.Message, _directory));
+        }
+        finally
+        {
+            _gate.Exit();
         }
     }
 
@@ -170,14 +211,7 @@ internal sealed unsafe partial class Shard
         {
             lock (_trimming)
             {
-                if (!trimsLog)
-                {
-                    _ = TrySave(SlotRange.All);
-                }
-                else if (SwitchLog() is { } full && TrySave(SlotRange.All) && !Fails(Flush()))
-                {
-                    _log!.Delete(full);
-                }
+                _ = trimsLog ? TryTrimLog() : TrySave(SlotRange.All);
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))
@@ -189,6 +223,17 @@ internal sealed unsafe partial class Shard
             _isSavingAll = false;
             _gate.Exit();
         }
+    }
+
+    private bool TryTrimLog()
+    {
+        if (SwitchLog() is not { } full || !TrySave(SlotRange.All) || Fails(Flush()))
+        {
+            return false;
+        }
+
+        _log!.Delete(full);
+        return true;
     }
 
     // Returns the path of the file that is full; null after a failure.
