@@ -81,6 +81,7 @@ internal static class ToystoreCommandLine
                     ExportCommand.Create(shared, terminal),
                     BenchCommand.Create(shared, terminal),
                     InitCommand.Create(terminal),
+                    CertificatesCommand.Create(terminal),
                     ServeCommand.Create(shared, terminal, startNode),
                     DevCommand.Create(shared, terminal),
                     CompletionCommand.Create(terminal),
