@@ -88,6 +88,7 @@ internal static class OptionsReader
             );
         }
 
+        CheckTls(options, found);
         var listen = ReadEndpoint(options.ListenPeer, nameof(options.ListenPeer), found);
         var keys = ReadKeys(options.ClusterKeys, found);
         var swim = ReadNetwork(options, found);
@@ -119,6 +120,24 @@ internal static class OptionsReader
                 Swim = swim,
             }
             : null;
+    }
+
+    private static void CheckTls(ToystoreOptions options, List<string> problems)
+    {
+        var hasAuthority = !string.IsNullOrEmpty(options.PeerAuthority);
+        if (options.PeerTlsInUse is null)
+        {
+            if (hasAuthority || options.PeerTls is not null || !string.IsNullOrEmpty(options.PeerKey))
+            {
+                problems.Add(
+                    "PeerCertificate (--peer-certificate) must name this node's certificate for TLS between the nodes; it is empty."
+                );
+            }
+        }
+        else if (!hasAuthority)
+        {
+            problems.Add("PeerAuthority (--peer-ca) must name the authority of the other nodes' certificates; it is empty.");
+        }
     }
 
     private static KeyRing ReadKeys(IList<string> texts, List<string> problems)

@@ -121,6 +121,46 @@ public sealed class ToystoreOptions
     public IList<string> ClusterKeys { get; set; } = [];
 
     /// <summary>
+    /// The path of a PEM file with the certificate that this node shows to the other nodes, and the rest of its chain. It must be good for
+    /// servers and for clients, and name this node (<see cref="PeerNames"/>). Read again when it has changed. Default: null, for no TLS
+    /// between the nodes.
+    /// </summary>
+    public string? PeerCertificate { get; set; }
+
+    /// <summary>The path of the file with the key of <see cref="PeerCertificate"/>; null if the key is in the same file.</summary>
+    public string? PeerKey { get; set; }
+
+    /// <summary>
+    /// The path of a PEM file with the authorities whose certificates the other nodes show. Read again when it has changed. Required with
+    /// <see cref="PeerCertificate"/>.
+    /// </summary>
+    public string? PeerAuthority { get; set; }
+
+    /// <summary>The names that the certificate of a node must have. Default: its id.</summary>
+    public PeerNamesKind PeerNames { get; set; } = PeerNamesKind.Node;
+
+    /// <summary>
+    /// The use of TLS between the nodes. A running cluster goes through the modes in their order, with a round of restarts for each.
+    /// Default: null, which is <see cref="PeerTlsMode.Require"/> with a <see cref="PeerCertificate"/>, and no TLS without.
+    /// </summary>
+    public PeerTlsMode? PeerTls { get; set; }
+
+    /// <summary>The use of TLS between the nodes, with its default; null for none.</summary>
+    internal PeerTlsMode? PeerTlsInUse => string.IsNullOrEmpty(PeerCertificate) ? null : PeerTls ?? PeerTlsMode.Require;
+
+    /// <summary>
+    /// The path of a file with Base64 of 32 bytes: the key under which the store keeps the keys of the gossip and the topology, from
+    /// cluster level 5 on. The node does not start without it afterwards. Default: null, and they are stored as they are.
+    /// </summary>
+    public string? DiskKey { get; set; }
+
+    /// <summary>
+    /// The path of the file with the <see cref="DiskKey"/> of the last start, for one start that changes the key, or removes it if there is
+    /// no new one. Default: null.
+    /// </summary>
+    public string? OldDiskKey { get; set; }
+
+    /// <summary>
     /// The kind of network between the members, which decides how soon a member that does not answer is held dead. Default
     /// <see cref="NetworkKind.Lan"/>. The same on all nodes.
     /// </summary>
@@ -204,6 +244,29 @@ public enum NetworkKind
 
     /// <summary>Long distances, with round trips up to 500 ms.</summary>
     Wan,
+}
+
+/// <summary>The use of TLS between the nodes. Nodes of neighbouring modes work together, and so does the first with no TLS.</summary>
+public enum PeerTlsMode
+{
+    /// <summary>Accepts connections with TLS and without, and makes them without.</summary>
+    Accept,
+
+    /// <summary>Accepts both kinds, and connects with TLS. Where that fails it connects without, and logs a warning.</summary>
+    Prefer,
+
+    /// <summary>Accepts and makes only connections with TLS. The node does not start unless its gossip is encrypted, too.</summary>
+    Require,
+}
+
+/// <summary>The names that the certificate of a node must have.</summary>
+public enum PeerNamesKind
+{
+    /// <summary>The id of the node, among the alternative names: the DNS name <c>n3</c>, or the URI <c>toystore://CLUSTER/n3</c>.</summary>
+    Node,
+
+    /// <summary>None: whoever has a certificate of the authority may be any node, so one certificate serves all.</summary>
+    Any,
 }
 
 /// <summary>One member of the cluster.</summary>

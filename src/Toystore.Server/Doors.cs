@@ -1,8 +1,8 @@
-using System.Security.Cryptography;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Toystore.Node;
+using Toystore.Node.Peers;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
 using Toystore.Server.Resp;
@@ -39,7 +39,7 @@ internal static class Doors
     /// Makes a web server listen for HTTP, unless <paramref name="http"/> is null, and for Redis clients, if the options have an address
     /// for them.
     /// </summary>
-    /// <exception cref="SettingsException">The certificate cannot be used.</exception>
+    /// <exception cref="SettingsException">The certificate cannot be used, or those of clients would count as members'.</exception>
     public static void Open(
         this ToystoreServerOptions doors,
         KestrelServerOptions server,
@@ -51,6 +51,7 @@ internal static class Doors
     )
     {
         var certificate = doors.Certificate is { } file ? Certificate(file, doors, server.ApplicationServices) : null;
+        RequireAuthoritiesApart(doors, node);
         server.UseToystoreLimits();
         if (http is { } pages)
         {
@@ -81,19 +82,49 @@ internal static class Doors
             Access = access,
         };
 
-    private static DoorCertificate Certificate(string file, ToystoreServerOptions doors, IServiceProvider services)
+    private static void RequireAuthoritiesApart(ToystoreServerOptions doors, ToystoreOptions node)
+    {
+        if (
+            node is { PeerNames: PeerNamesKind.Any, PeerAuthority: { Length: > 0 } peers }
+            && doors.ClientAuthority is { } clients
+            && KeysIn(peers).Intersect(KeysIn(clients)).Any()
+        )
+        {
+            throw new SettingsException(
+                typeof(ToystoreServerOptions),
+                [
+                    $"{clients} ({doors.Names.ClientAuthority}) and {peers} have an authority in common, and with PeerNames (--peer-names) any, every client with a certificate could be a member. Give the nodes an authority of their own, or certificates that name them.",
+                ]
+            );
+        }
+
+        // Keys are compared, since an authority may have several certificates. The node itself refuses a file that it cannot read.
+        static List<string> KeysIn(string path)
+        {
+            try
+            {
+                return [.. WatchedCertificate.ReadAuthorities(path).Select(static authority => authority.GetPublicKeyString())];
+            }
+            catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
+            {
+                return [];
+            }
+        }
+    }
+
+    private static WatchedCertificate Certificate(string file, ToystoreServerOptions doors, IServiceProvider services)
     {
         try
         {
-            return new DoorCertificate(
+            return new WatchedCertificate(
                 file,
                 doors.CertificateKey,
                 doors.ClientAuthority,
                 TimeProvider.System,
-                services.GetRequiredService<ILoggerFactory>().CreateLogger<DoorCertificate>()
+                services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>()
             );
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
         {
             throw new SettingsException(
                 typeof(ToystoreServerOptions),

@@ -38,6 +38,15 @@ internal sealed class ManualTime : TimeProvider
         }
     }
 
+    /// <summary>True if a timer falls due in exactly this time.</summary>
+    public bool IsArmedFor(TimeSpan span)
+    {
+        lock (_gate)
+        {
+            return _timers.Exists(timer => timer.Due == _now + span);
+        }
+    }
+
     /// <summary>Lets time pass; what falls due meanwhile fires when it is due.</summary>
     public void Advance(TimeSpan span)
     {

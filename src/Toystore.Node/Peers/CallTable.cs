@@ -118,6 +118,15 @@ internal sealed class CallTable : IDisposable
         }
     }
 
+    /// <summary>True if a call that was made before a time has been given to a connection, and still waits for its answer.</summary>
+    public bool HasSentBefore(long timestamp)
+    {
+        lock (_gate)
+        {
+            return Array.Exists(_calls, call => call is { Connection: not null } && call.StartTimestamp < timestamp);
+        }
+    }
+
     /// <summary>Takes all calls of a connection out of the table.</summary>
     public List<PendingCall> TakeAll(PeerConnection connection)
     {

@@ -58,4 +58,20 @@ internal static partial class Log
             + "give the name an address of the network there, or name that address where the node listens (--peer)"
     )]
     public static partial void ListeningHereOnly(this ILogger logger, string name, string addresses);
+
+    [LoggerMessage(1020, LogLevel.Warning, "Talks with {Peer} ({Lane}) in the clear, since TLS failed: {Problem}")]
+    public static partial void FellBack(this ILogger logger, NodeId peer, PeerLane lane, string problem);
+
+    [LoggerMessage(1021, LogLevel.Warning, "The connection with {Peer} ({Lane}) is due to be replaced, and there is no new one: {Problem}")]
+    public static partial void NotReplaced(this ILogger logger, NodeId peer, PeerLane lane, string problem);
+
+    [LoggerMessage(521, LogLevel.Information, "Has read {Files} again. The certificate is good until {Until:u}")]
+    public static partial void CertificateChanged(this ILogger logger, string files, DateTime until);
+
+    [LoggerMessage(
+        522,
+        LogLevel.Warning,
+        "One of {Files} has changed and cannot be used, so what they held before stays in use: {Problem}"
+    )]
+    public static partial void CertificateUnreadable(this ILogger logger, string files, string problem);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -9,6 +10,8 @@ namespace Toystore.Node.Peers;
 /// <summary>One connection that this node has made to a peer, from the end of the handshake until it breaks.</summary>
 internal sealed class PeerConnection : IDisposable
 {
+    private static readonly TimeSpan BetweenTriesOfTls = TimeSpan.FromMinutes(10);
+
     private readonly PeerWire _wire;
     private readonly PeerOptions _options;
     private readonly TimeProvider _time;
@@ -29,11 +32,17 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>True once an answer has arrived on this connection.</summary>
     public bool HasAnswered { get; private set; }
 
+    /// <summary>The reason why the connection is plain although TLS was tried first; null for any other connection.</summary>
+    public string? WhyPlain { get; private set; }
+
+    /// <summary>The time until the next attempt to replace the connection with a new one; null if it may last for ever.</summary>
+    public TimeSpan? TimeToReplacement => WhyPlain is not null ? BetweenTriesOfTls : (_wire as TlsWire)?.TimeToReplacement;
+
     /// <summary>
     /// Connects and shakes hands. Returns the connection, or the reason why there is none. Throws <see cref="OperationCanceledException"/>
     /// only for <paramref name="cancellationToken"/>.
     /// </summary>
-    public static async Task<(PeerConnection? Connection, PeerFailure? Failure)> OpenAsync(
+    public static Task<(PeerConnection? Connection, PeerFailure? Failure)> OpenAsync(
         IPeerTransport transport,
         EndPoint endpoint,
         Hello mine,
@@ -42,50 +51,27 @@ internal sealed class PeerConnection : IDisposable
         CancellationToken cancellationToken
     )
     {
-        using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        PeerWire? wire = null;
-        try
+        return options.Tls is { Connects: true, AllowsPlain: true } ? PreferTlsAsync() : TryAsync(options);
+
+        // Both tries are one attempt to those who wait for the connection, so that no request is refused in between.
+        async Task<(PeerConnection?, PeerFailure?)> PreferTlsAsync()
         {
-            wire = await transport.ConnectAsync(endpoint, either.Token);
-            var (problem, version) = await ShakeHandsAsync(wire, mine, options.VersionMin, time, either.Token);
-            if (problem is not null)
+            var first = await TryAsync(options);
+            if (first.Failure is not { HadConnected: true, Problem: var why })
             {
-                wire.Dispose();
-                return (null, new PeerFailure(PeerState.Refusing, problem) { IsOutdated = version > 0 && version < mine.VersionMin });
+                return first;
             }
 
-            return (new PeerConnection(wire, version, options, time), null);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            wire?.Dispose();
+            var (plain, failure) = await TryAsync(options with { Tls = null });
+            plain?.WhyPlain = why;
             return (
-                null,
-                new PeerFailure(
-                    PeerState.Suspect,
-                    $"{mine.Expected} at {endpoint} {(wire is not null ? "accepts connections but does not greet" : "does not answer")} within {options.ConnectTimeout.TotalSeconds:0.##} s."
-                )
+                plain,
+                failure is null || failure.Problem == why ? failure : failure with { Problem = $"{why} Without TLS: {failure.Problem}" }
             );
         }
-        catch (Exception e) when (e is SocketException or IOException)
-        {
-            wire?.Dispose();
-            var error = (e as SocketException ?? e.InnerException as SocketException)?.SocketErrorCode;
-            return (
-                null,
-                wire is not null
-                    ? new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} closed the connection instead of greeting.")
-                : error is SocketError.ConnectionRefused
-                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.")
-                : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}")
-            );
-        }
-        catch
-        {
-            wire?.Dispose();
-            throw;
-        }
+
+        Task<(PeerConnection? Connection, PeerFailure? Failure)> TryAsync(PeerOptions with) =>
+            OpenOnceAsync(transport, endpoint, mine, with, time, cancellationToken);
     }
 
     /// <summary>Sends and receives until the connection breaks, closes or is disposed; returns the reason.</summary>
@@ -106,6 +92,88 @@ internal sealed class PeerConnection : IDisposable
     {
         Sender.Close();
         _wire.Dispose();
+    }
+
+    private static async Task<(PeerConnection? Connection, PeerFailure? Failure)> OpenOnceAsync(
+        IPeerTransport transport,
+        EndPoint endpoint,
+        Hello mine,
+        PeerOptions options,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        PeerWire? wire = null;
+        try
+        {
+            wire = await transport.ConnectAsync(endpoint, either.Token);
+            wire = options.Tls is { Connects: true } tls ? new TlsWire(wire, tls, time) : wire;
+            var (problem, version) = await (
+                wire is TlsWire secure
+                    ? ShakeHandsWithTlsAsync(secure, mine, options, time, cancellationToken)
+                    : ShakeHandsAsync(wire, mine, options.VersionMin, time, either.Token)
+            );
+            if (problem is not null)
+            {
+                wire.Dispose();
+                return (
+                    null,
+                    new PeerFailure(PeerState.Refusing, problem)
+                    {
+                        IsOutdated = version > 0 && version < mine.VersionMin,
+                        HadConnected = true,
+                    }
+                );
+            }
+
+            return (new PeerConnection(wire, version, options, time), null);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            wire?.Dispose();
+            return (
+                null,
+                new PeerFailure(
+                    PeerState.Suspect,
+                    $"{mine.Expected} at {endpoint} {(wire is not null ? "accepts connections but does not greet" : "does not answer")} within {(wire is TlsWire ? options.TlsTimeout : options.ConnectTimeout).TotalSeconds:0.##} s."
+                )
+                {
+                    HadConnected = wire is not null,
+                }
+            );
+        }
+        catch (Exception e) when (wire is TlsWire && e is SocketException or IOException or AuthenticationException)
+        {
+            wire.Dispose();
+            var problem = $"{mine.Expected} at {endpoint} does not shake hands with TLS: it is stopping, or has no --peer-certificate.";
+            return (
+                null,
+                new PeerFailure(PeerState.Suspect, e is AuthenticationException ? $"{problem} {e.GetBaseException().Message}" : problem)
+                {
+                    HadConnected = true,
+                }
+            );
+        }
+        catch (Exception e) when (e is SocketException or IOException)
+        {
+            wire?.Dispose();
+            var error = (e as SocketException ?? e.InnerException as SocketException)?.SocketErrorCode;
+            return (
+                null,
+                wire is not null
+                    ? new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} closed the connection instead of greeting.")
+                : error is SocketError.ConnectionRefused
+                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.")
+                : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}")
+            );
+        }
+        catch
+        {
+            wire?.Dispose();
+            throw;
+        }
     }
 
     private static async Task<string> EndingAsync(Task loop)
@@ -161,6 +229,23 @@ internal sealed class PeerConnection : IDisposable
                 return;
             }
         }
+    }
+
+    // The hello is sent only to the node that it is meant for.
+    private static async Task<(string? Problem, ushort Version)> ShakeHandsWithTlsAsync(
+        TlsWire wire,
+        Hello mine,
+        PeerOptions options,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        using var timeout = new CancellationTokenSource(options.TlsTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        await wire.ConnectAsync(either.Token);
+        return wire.Problem(mine.Cluster, mine.Expected) is { } problem
+            ? (problem, default)
+            : await ShakeHandsAsync(wire, mine, options.VersionMin, time, either.Token);
     }
 
     // Returns the problem that keeps the two nodes from talking, or the version that they use. The hello names the oldest version of this
@@ -224,6 +309,9 @@ internal sealed record PeerFailure(PeerState State, string Problem)
     /// True if the peer runs an older release than the cluster uses. Only an upgrade helps; after that, the peer connects by itself.
     /// </summary>
     public bool IsOutdated { get; init; }
+
+    /// <summary>True if the connection was accepted, and the handshake was refused, timed out, or failed at TLS.</summary>
+    public bool HadConnected { get; init; }
 }
 
 /// <summary>

@@ -8,12 +8,16 @@ namespace Toystore.Node.Peers;
 
 /// <summary>
 /// One lane to a peer. Keeps a connection from the first use on, and reconnects when it breaks. Requests wait for the first attempt to
-/// connect. After a failed attempt requests fail at once, until an attempt in the background succeeds.
+/// connect. After a failed attempt requests fail at once, until an attempt in the background succeeds. A connection whose
+/// time is up (<see cref="PeerConnection.TimeToReplacement"/>) is replaced while requests go on.
 /// </summary>
 internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLink link)
 {
     // The pause after a peer was told to upgrade, because each attempt is a warning in its log.
     private static readonly TimeSpan BetweenAdvices = TimeSpan.FromMinutes(1);
+
+    // The pause between looks at a connection that is being replaced. The first one lets callers finish that have just chosen it.
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new(); // guards all fields below
     private readonly List<Parked> _parked = [];
@@ -126,6 +130,13 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                 {
                     var running = connection.RunAsync(link.Answered);
                     Establish(connection);
+                    while (await OpenNextAsync(connection, running) is { } next)
+                    {
+                        var nextRunning = RunUntilStoppedAsync(next);
+                        await ReplaceAsync(connection, running, next);
+                        (connection, running) = (next, nextRunning);
+                    }
+
                     reason = await running;
                 }
 
@@ -145,6 +156,81 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         {
             Fail(new PeerFailure(PeerState.Refusing, link.Ending));
         }
+    }
+
+    // Returns the connection that is to replace one that runs, once it is time. Null if that one ends first, or may last for ever.
+    private async Task<PeerConnection?> OpenNextAsync(PeerConnection connection, Task running)
+    {
+        try
+        {
+            for (string? said = null; connection.TimeToReplacement is { } left && !await EndsWithinAsync(running, left); )
+            {
+                var (next, failure) = await OpenAsync(link.Stopping);
+                if (next is not null)
+                {
+                    return next;
+                }
+
+                if (failure!.Problem != said)
+                {
+                    link.NotReplaced(lane, said = failure.Problem);
+                }
+            }
+        }
+        catch (Exception) when (link.Stopping.IsCancellationRequested)
+        {
+            // The connection ends as well, and the caller still has to complete its requests.
+        }
+
+        return null;
+    }
+
+    private async Task<string> RunUntilStoppedAsync(PeerConnection connection)
+    {
+        using (link.Stopping.UnsafeRegister(static broken => ((PeerConnection)broken!).Dispose(), connection))
+        {
+            return await connection.RunAsync(link.Answered);
+        }
+    }
+
+    // New requests take the next connection, and the old one is closed when the earlier requests have ended. Those of all lanes count,
+    // since a large answer to the data lane comes on the bulk lane. Messages keep their order, so new ones wait until then.
+    private async Task ReplaceAsync(PeerConnection old, Task<string> running, PeerConnection next)
+    {
+        if (lane == PeerLane.Messages)
+        {
+            lock (_gate)
+            {
+                Volatile.Write(ref _connection, null);
+            }
+        }
+        else
+        {
+            Establish(next);
+        }
+
+        for (long? since = null; !await EndsWithinAsync(running, BetweenLooks); )
+        {
+            if (!link.HasSentBefore(since ??= link.Time.GetTimestamp()))
+            {
+                break;
+            }
+        }
+
+        old.Dispose();
+        link.EndAll(old, await running);
+        if (lane == PeerLane.Messages)
+        {
+            Establish(next);
+        }
+    }
+
+    private async Task<bool> EndsWithinAsync(Task running, TimeSpan time)
+    {
+        using var waiting = new CancellationTokenSource();
+        var first = await Task.WhenAny(running, Task.Delay(time, link.Time, waiting.Token));
+        waiting.Cancel();
+        return first == running;
     }
 
     // Waits before the next attempt, and returns the length of the pause after that.
@@ -239,7 +325,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
             connection.Dispose(); // the cluster's level was raised during the handshake, when there was no connection to close yet
         }
 
-        link.CameUp(lane);
+        link.CameUp(lane, connection);
     }
 
     // Returns the requests that wait for the connection. Once there are none, requests use the connection themselves.

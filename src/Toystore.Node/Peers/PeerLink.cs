@@ -283,7 +283,7 @@ internal sealed class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Records that a lane has a connection.</summary>
-    public void CameUp(PeerLane lane)
+    public void CameUp(PeerLane lane, PeerConnection connection)
     {
         lock (_gate)
         {
@@ -292,14 +292,22 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         _log.Up(_peer, lane);
+        if (connection.WhyPlain is { } problem)
+        {
+            _log.FellBack(_peer, lane, problem);
+        }
     }
+
+    /// <summary>Logs that a lane goes on with a connection that should have been replaced.</summary>
+    public void NotReplaced(PeerLane lane, string problem) => _log.NotReplaced(_peer, lane, problem);
+
+    /// <inheritdoc cref="CallTable.HasSentBefore"/>
+    public bool HasSentBefore(long timestamp) => _calls.HasSentBefore(timestamp);
 
     /// <summary>Logs that a lane has no connection, for a new reason.</summary>
     public void WentDown(PeerLane lane, string problem) => _log.Down(_peer, lane, problem);
 
-    /// <summary>
-    /// Completes the requests of a broken connection. Those that were handed to the socket may have arrived; the others cannot have.
-    /// </summary>
+    /// <summary>Records that the connection of a lane has broken, and completes its requests.</summary>
     public void Broke(PeerLane lane, PeerConnection connection, string reason)
     {
         lock (_gate)
@@ -312,6 +320,14 @@ internal sealed class PeerLink : IAsyncDisposable
             _log.Broke(_peer, lane, reason);
         }
 
+        EndAll(connection, reason);
+    }
+
+    /// <summary>
+    /// Completes the requests of a connection that is over. Those that were handed to the socket may have arrived; the others cannot have.
+    /// </summary>
+    public void EndAll(PeerConnection connection, string reason)
+    {
         var filling = connection.Sender.FillingBatch;
         foreach (var call in _calls.TakeAll(connection))
         {

@@ -12,6 +12,9 @@ internal sealed record PeerOptions
     /// <summary>The id of this node.</summary>
     public required NodeId Self { get; init; }
 
+    /// <summary>The use of TLS; null (the default) for plain connections only.</summary>
+    public PeerTls? Tls { get; init; }
+
     /// <summary>The oldest version spoken; <see cref="FrameFormat.VersionMin"/> except in tests.</summary>
     public ushort VersionMin { get; init; } = FrameFormat.VersionMin;
 
@@ -51,6 +54,12 @@ internal sealed record PeerOptions
     /// The timeout for connecting and shaking hands together; on the accepting side, for the handshake alone. 1 s by default.
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The timeout for the handshake of TLS and the hellos together, which begins anew once there is a connection. 3 s by default, since
+    /// the first handshake of a process loads a library.
+    /// </summary>
+    public TimeSpan TlsTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The first pause between attempts to connect; doubles with each failure. 50 ms by default.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(50);

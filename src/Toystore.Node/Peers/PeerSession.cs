@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -11,18 +12,20 @@ namespace Toystore.Node.Peers;
 /// Serves one accepted connection. Handles all requests that have arrived in one go, in place. Answers that are ready at once leave
 /// together; the others follow when they are ready. An invalid frame ends this connection and nothing else.
 /// </summary>
+#pragma warning disable CA1001 // RunAsync, which is all of its life, disposes of what it owns
 internal sealed class PeerSession
+#pragma warning restore CA1001
 {
     private const int ReserveBytes = 1 << 20;
 
     private readonly PeerServer _server;
-    private readonly PeerWire _wire;
     private readonly string _remote;
     private readonly FrameSender _sender;
     private readonly CancellationTokenSource _closed;
     private readonly Signal _drained = new();
     private readonly Lock _gate = new(); // guards the pool
     private readonly Stack<ServedCall> _pool = new();
+    private PeerWire _wire; // replaced once, before the hello, if the peer begins with TLS
     private int _receiver; // the thread that serves what has arrived, and sends all answers that are ready after that; 0 for none
     private Hello _peer;
     private PeerDirectory? _directory; // the directory that _isMember was looked up in
@@ -43,7 +46,7 @@ internal sealed class PeerSession
     {
         try
         {
-            if (await GreetAsync())
+            if (await GreetAsync(_server.Options.ConnectTimeout))
             {
                 _server.Add(this);
                 Follow(_server.Directory()); // which may have changed during the handshake
@@ -61,6 +64,10 @@ internal sealed class PeerSession
         {
             _server.Logger.Closed(_peer.Node, _remote, e.Message);
         }
+        catch (AuthenticationException e)
+        {
+            _server.Refused(default, _remote, $"its handshake of TLS failed: {e.GetBaseException().Message}");
+        }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             // The connection broke, or this node is stopping: that is how connections end.
@@ -72,6 +79,7 @@ internal sealed class PeerSession
         finally
         {
             _closed.Dispose();
+            (_wire as TlsWire)?.Dispose();
         }
     }
 
@@ -117,18 +125,36 @@ internal sealed class PeerSession
         }
     }
 
-    private async Task<bool> GreetAsync()
+    private async Task<bool> GreetAsync(TimeSpan within)
     {
         var options = _server.Options;
         var directory = _server.Directory();
-        using var timeout = new CancellationTokenSource(options.ConnectTimeout, _server.Time);
+        using var timeout = new CancellationTokenSource(within, _server.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, timeout.Token);
+        if (_wire is TlsWire secure)
+        {
+            await secure.AcceptAsync(either.Token);
+        }
+
         var input = _wire.Input;
         while (true)
         {
             var read = await input.ReadAsync(either.Token);
             var arrived = _server.Time.GetTimestamp();
             var buffer = read.Buffer;
+            if (_wire is not TlsWire && TlsWire.Begins(buffer))
+            {
+                input.AdvanceTo(buffer.Start);
+                if (options.Tls is not { } tls)
+                {
+                    _server.Refused(default, _remote, "it begins with TLS, and this node has no certificate (--peer-certificate)");
+                    return false;
+                }
+
+                _wire = new TlsWire(_wire, tls, _server.Time);
+                return await GreetAsync(options.TlsTimeout);
+            }
+
             if (FrameDecoder.TryTake(ref buffer, FrameFormat.HelloBytesMax, out var header, out var payload, out var malformed))
             {
                 var isHello = FrameDecoder.TryHello(header, payload, out _peer);
@@ -170,7 +196,7 @@ internal sealed class PeerSession
             _peer.Lane,
             _peer.Session
         );
-        var problem = Hello.Problem(mine, _peer);
+        var problem = TlsProblem() ?? Hello.Problem(mine, _peer);
         var writer = new FrameWriter();
         if (problem is null)
         {
@@ -186,6 +212,13 @@ internal sealed class PeerSession
         await _wire.WriteAsync(writer.Written, _closed.Token);
         return problem is null;
     }
+
+    // Asked first, so that a stranger learns nothing about the cluster.
+    private string? TlsProblem() =>
+        _wire is TlsWire secure ? secure.Problem(_server.Options.Cluster, _peer.Node)
+        : _server.Options.Tls is { AllowsPlain: false }
+            ? $"TLS is required here, and {_peer.Node} connects without: give it a certificate, and --peer-tls prefer or require."
+        : null;
 
     private async Task ServeAsync()
     {

@@ -52,20 +52,15 @@ internal sealed class Neighbours : IAsyncDisposable
 
     public RecordingLogger Log { get; } = new();
 
+    public RecordingLogger AskerLog { get; } = new();
+
     /// <summary>Where n2 is said to listen.</summary>
     public EndPoint? Address { get; set; }
 
     public IPEndPoint Listening => _listener!.Endpoint;
 
     public PeerLinks Peers =>
-        _peers ??= new PeerLinks(
-            AskerOptions,
-            () => DirectoryOf(AskerOptions, AskerFingerprint),
-            Transport,
-            Time,
-            new Random(1),
-            NullLogger.Instance
-        );
+        _peers ??= new PeerLinks(AskerOptions, () => DirectoryOf(AskerOptions, AskerFingerprint), Transport, Time, new Random(1), AskerLog);
 
     /// <summary>Happens once, while n2 greets n1 by the directory that it had before.</summary>
     public Action? WhileGreeting { get; set; }

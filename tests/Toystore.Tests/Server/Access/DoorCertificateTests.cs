@@ -7,6 +7,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.EndToEnd.Processes;
+using Toystore.Node;
+using Toystore.Node.Peers;
+using Toystore.Server;
 using Toystore.Server.Access;
 
 namespace Toystore.Tests.Server.Access;
@@ -55,6 +58,59 @@ public sealed class DoorCertificateTests : IDisposable
         Assert.Equal("nobody", await AskAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
     }
 
+    [Fact]
+    public async Task Another_authority_counts_without_a_restart()
+    {
+        var time = new ManualTime();
+        time.Skip(DateTimeOffset.UtcNow - time.GetUtcNow());
+        var clients = Path.Combine(_root.FullName, "clients.pem");
+        File.Copy(_trusted.CertificateFile, clients);
+        await using var server = await OpenAsync(clients, time);
+        var (first, second) = (
+            _trusted.Issue("first", DateTimeOffset.UtcNow.AddDays(2)),
+            _stranger.Issue("second", DateTimeOffset.UtcNow.AddDays(2))
+        );
+        Assert.Equal("CN=first", await AskAsync(server, first));
+
+        File.Copy(_stranger.CertificateFile, clients, overwrite: true);
+        File.SetLastWriteTimeUtc(clients, DateTime.UtcNow.AddDays(1));
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal("CN=second", await AskAsync(server, second));
+        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(server, first));
+    }
+
+    [Theory]
+    [InlineData(PeerNamesKind.Any, true, true)]
+    [InlineData(PeerNamesKind.Any, false, false)]
+    [InlineData(PeerNamesKind.Node, true, false)]
+    public async Task A_node_does_not_start_where_a_client_would_count_as_a_member(PeerNamesKind names, bool isShared, bool isRefused)
+    {
+        var peers = Path.Combine(_root.FullName, "peers.pem");
+        File.WriteAllText(
+            peers,
+            File.ReadAllText(_stranger.CertificateFile) + "\n" + (isShared ? File.ReadAllText(_trusted.CertificateFile) : "")
+        );
+        var own = _trusted.Issue("server", DateTimeOffset.UtcNow.AddDays(2));
+        var problem = await Record.ExceptionAsync(async () =>
+        {
+            await using var server = ToystoreServer.Build(
+                node =>
+                {
+                    (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
+                    (node.PeerCertificate, node.PeerAuthority, node.PeerNames) = (own, peers, names);
+                    node.Members.Add(new MemberOptions { Id = "n1", Peer = "127.0.0.1:9101" });
+                },
+                new ToystoreServerOptions
+                {
+                    Http = new Toystore.Core.Placement.Endpoint("127.0.0.1", 8101),
+                    Certificate = own,
+                    ClientAuthority = _trusted.CertificateFile,
+                }
+            );
+        });
+        Assert.Equal(isRefused ? true : null, problem?.Message.Contains("could be a member", StringComparison.Ordinal));
+    }
+
     public void Dispose()
     {
         _trusted.Dispose();
@@ -62,13 +118,13 @@ public sealed class DoorCertificateTests : IDisposable
         _root.Delete(recursive: true);
     }
 
-    private async Task<WebApplication> OpenAsync(string? authority)
+    private async Task<WebApplication> OpenAsync(string? authority, TimeProvider? time = null)
     {
-        var certificate = new DoorCertificate(
+        var certificate = new WatchedCertificate(
             _trusted.Issue("server", DateTimeOffset.UtcNow.AddDays(2)),
             null,
             authority,
-            TimeProvider.System,
+            time ?? TimeProvider.System,
             NullLogger.Instance
         );
         var builder = WebApplication.CreateSlimBuilder();
