@@ -41,4 +41,17 @@ internal static partial class Log
 
     [LoggerMessage(3, LogLevel.Warning, "The store takes no writes ({Reason}): {Problem} The node serves reads meanwhile")]
     public static partial void StartsUnwritable(ILogger logger, StoreWrite reason, string problem);
+
+    [LoggerMessage(10, LogLevel.Information, "The secrets in the store are {Form}")]
+    public static partial void Wrapped(ILogger logger, string form);
+
+    [LoggerMessage(
+        11,
+        LogLevel.Information,
+        "The secrets in the store are wrapped under the disk key as soon as this node is in a cluster of level {ClusterLevel}"
+    )]
+    public static partial void WrapsLater(ILogger logger, int clusterLevel);
+
+    [LoggerMessage(12, LogLevel.Warning, "The disk has failed, so {Outcome}. Mend it, and start the node again with the same disk keys")]
+    public static partial void WrapsNot(ILogger logger, string outcome);
 }

@@ -14,6 +14,9 @@ namespace Toystore.Node.Membership;
 /// </summary>
 internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger logger)
 {
+    /// <summary>The key of the record with the keys of the gossip.</summary>
+    public static readonly StoreKey KeysKey = StoreKey.System("membership/keys");
+
     private const byte Version = 1;
     private const int HeadBytes = 9;
 
@@ -21,7 +24,6 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
 
     private static readonly StoreKey IncarnationKey = StoreKey.System("membership/incarnation");
     private static readonly StoreKey MembersKey = StoreKey.System("membership/members");
-    private static readonly StoreKey KeysKey = StoreKey.System("membership/keys");
 
     /// <summary>
     /// Reads the end of the reserved incarnations; null if no record can be read, and then true if there is one.
