@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Toystore;
 
 /// <summary>The state of the cluster as one node sees it, as <c>toystore status</c> and <c>GET /v1/cluster/status</c> show it.</summary>
@@ -215,6 +217,10 @@ public sealed record NodeStatus(
     /// data.
     /// </summary>
     public int SlotsUnknown { get; init; }
+
+    /// <summary>The node's use of TLS with the other nodes: <c>accept</c>, <c>prefer</c> or <c>require</c>; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PeerTls { get; init; }
 }
 
 /// <summary>A node's report on itself as a member, and its opinion of the others.</summary>

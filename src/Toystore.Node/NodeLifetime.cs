@@ -208,6 +208,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
         )
         {
             Level = ClusterLevel.Newest,
+            PeerTls = _options.PeerTlsInUse?.ToString().ToLowerInvariant(),
         };
     }
 

@@ -85,6 +85,7 @@ internal sealed class OperatorParts
         )
         {
             Level = ClusterLevel.Newest,
+            PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),
             Hints = !hints.IsLoaded
                 ? null

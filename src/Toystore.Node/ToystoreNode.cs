@@ -211,13 +211,16 @@ public sealed class ToystoreNode
         var setup = OptionsReader.Read(_options, out var problems)
             ?? throw new OptionsValidationException(nameof(ToystoreOptions), typeof(ToystoreOptions), problems);
         var seed = new Random(BitConverter.ToInt32(RandomNumberGenerator.GetBytes(sizeof(int))));
-        var (store, loss) = _options.OpenStore is { } open
+        var secrets = NodeSecrets.Read(_options, setup, _time, _loggers);
+        var (opened, loss) = _options.OpenStore is { } open
             ? Opened(await open(cancellationToken))
             : StoreOpening.Open(_options, setup.Topology.Quorums.ForOwners(setup.Topology.Members.Length).Copies > 1, _time, _logger);
+        var store = await secrets.UnlockAsync(opened, setup, _time, _logger, cancellationToken);
         var peers = new PeerOptions
         {
             Cluster = setup.Topology.ClusterId,
             Self = setup.Self,
+            Tls = secrets.Tls,
             QueuedBytesMax = MemoryShares.OfProcess.PeerQueue,
             ServedBytesMax = MemoryShares.OfProcess.PeerRequests,
         };

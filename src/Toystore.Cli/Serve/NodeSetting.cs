@@ -100,7 +100,45 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         OneOf("audit-strict", "Refuse requests whose lines the audit log cannot keep. [default: off]", ["off", "on"], (options, choice) =>
             options.Audit.Strict = choice == 1
         ),
+        OfFile(
+            "peer-certificate",
+            "The certificate that this node shows to the other nodes, in PEM with its chain. Renewed while the node runs. [default: no TLS]",
+            (options, path) => options.PeerCertificate = path
+        ),
+        OfFile("peer-key", "Its key. [default: in the same file]", (options, path) => options.PeerKey = path),
+        OfFile(
+            "peer-ca",
+            "The authorities of the other nodes' certificates, in PEM. Renewed while the node runs. [default: none]",
+            (options, path) => options.PeerAuthority = path
+        ),
+        OneOf(
+            "peer-names",
+            "What the certificate of a node must name: its id, or nothing, so that one serves all. [default: node]",
+            ["node", "any"],
+            (options, choice) => options.PeerNames = (PeerNamesKind)choice
+        ),
+        OneOf(
+            "peer-tls",
+            "With a certificate, TLS between the nodes: take it and connect without; connect with it where that works; or nothing else. A running cluster takes these steps one after the other. [default: require]",
+            ["accept", "prefer", "require"],
+            (options, choice) => options.PeerTls = (PeerTlsMode)choice
+        ),
+        OfFile(
+            "disk-key",
+            "The key under which the secrets in its store are wrapped: Base64 of 32 bytes. [default: none]",
+            (options, path) => options.DiskKey = path
+        ),
+        OfFile("old-disk-key", "The disk key of its last start, to change or remove that key. [default: none]", (options, path) =>
+            options.OldDiskKey = path
+        ),
     ];
+
+    private static NodeSetting OfFile(string name, string description, Action<ToystoreOptions, string> set) =>
+        new(name, "FILE", description, ": it is the path of a file.", (options, text) =>
+        {
+            set(options, text);
+            return text.Length > 0;
+        });
 
     private static NodeSetting OneOf(string name, string description, string[] words, Action<ToystoreOptions, int> set) =>
         new(name, string.Join('|', words), description, $": it is one of {string.Join(", ", words)}.", (options, text) =>

@@ -59,19 +59,30 @@ internal static class StatusTables
 
     private static Table Loads(ClusterStatus status)
     {
-        var table = TableOf("node", "weight", "processor", "disk used", "reads", "writes", "failed");
+        var showsTls = status.Members.Any(member => member.Node?.PeerTls is not null);
+        var table = TableOf([
+            "node",
+            "weight",
+            "processor",
+            "disk used",
+            "reads",
+            "writes",
+            "failed",
+            .. showsTls ? (string[])["peer tls"] : [],
+        ]);
         foreach (var member in status.Members)
         {
             var node = member.Node;
-            table.AddRow(
+            table.AddRow([
                 new Text(member.Id),
                 new Text(Sizes.Count(member.Weight)),
                 new Text(node is null ? "-" : Sizes.Time(node.ProcessorSeconds)),
                 new Text(node is null ? "-" : Sizes.Bytes(node.BytesUsed)),
                 new Text(node is null ? "-" : Sizes.Count(node.Reads)),
                 new Text(node is null ? "-" : Sizes.Count(node.Writes)),
-                new Text(node is null ? "-" : Sizes.Count(node.Failures))
-            );
+                new Text(node is null ? "-" : Sizes.Count(node.Failures)),
+                .. showsTls ? (Text[])[new Text(node is null ? "-" : node.PeerTls ?? "none")] : [],
+            ]);
         }
 
         return table;

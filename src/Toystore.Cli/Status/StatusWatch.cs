@@ -44,7 +44,7 @@ internal sealed class StatusWatch(Terminal terminal, StatusSource source, TimeSp
                 .Members.Select(member =>
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{member.Id} {member.Reachable} {(member.Problem ?? member.Node?.Problem) is null} {member.Link?.State} {MembershipOf(member)}"
+                        $"{member.Id} {member.Reachable} {(member.Problem ?? member.Node?.Problem) is null} {member.Link?.State} {member.Node?.PeerTls} {MembershipOf(member)}"
                     )
                 )
                 .Prepend($"{status.Asked} {status.Epoch} {status.Healthy}")

@@ -64,16 +64,18 @@ internal sealed class KeyDistribution
     /// <summary>Creates a seal with the current keys, for the caller alone.</summary>
     public PacketSeal NewSeal() => new(_cluster, Ring, _fill);
 
+    /// <summary>True if the configured keys count, and not those on the disk.</summary>
+    /// <param name="configured">The keys in the configuration.</param>
+    /// <param name="kept">The keys on the disk.</param>
+    /// <param name="configuredThen">The fingerprint of the keys that were configured when those were written.</param>
+    public static bool IsConfiguredAnew(KeyRing configured, KeyRing kept, ulong configuredThen) =>
+        !configured.Keys.IsEmpty && configuredThen != FingerprintOf(configured) && !configured.Keys.SequenceEqual(kept.Keys);
+
     /// <summary>Reads the keys from the disk. Until then, this node refuses requests about keys.</summary>
     public async ValueTask BeginAsync(CancellationToken cancellationToken)
     {
         var (kept, configured) = await _records.ReadKeysAsync(cancellationToken);
-        if (
-            kept is not null
-            && !_configured.Keys.IsEmpty
-            && configured != FingerprintOf(_configured)
-            && !_configured.Keys.SequenceEqual(kept.Keys)
-        )
+        if (kept is not null && IsConfiguredAnew(_configured, kept, configured))
         {
             _logger.KeysConfiguredAnew(_configured.ToString(), kept.ToString());
             kept = _configured with { Revision = kept.Revision };

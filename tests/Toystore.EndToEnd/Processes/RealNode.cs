@@ -42,6 +42,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>The toystore.dll that it and its commands run from the next start on.</summary>
     public string Program { get; set; } = Dotnet.ToystoreDll;
 
+    /// <summary>Its environment from the next start on, as NAME=VALUE.</summary>
+    public string[] Variables { get; set; } = [];
+
     /// <summary>The process that runs, or ran last.</summary>
     public RunningProcess Process => _runs[^1];
 
@@ -49,7 +52,15 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public string Text => string.Join($"\n--- {id} is started again ---\n", _runs.Select(run => run.Text));
 
     /// <summary>Starts it; ready some time later.</summary>
-    public void Start() => _runs.Add(RunningProcess.Toystore(place.Before, ServeWords("--data", DataDirectory), Token, Program));
+    public void Start() =>
+        _runs.Add(
+            RunningProcess.Toystore(
+                Variables is [] ? place.Before : [.. place.Before, "env", .. Variables],
+                ServeWords("--data", DataDirectory),
+                Token,
+                Program
+            )
+        );
 
     /// <summary>What starts this node, with these words behind.</summary>
     public string[] ServeWords(params string[] more) =>

@@ -103,6 +103,9 @@ public sealed class ConfiguredNodeTests
     [InlineData("""{ "Membership": { "GossipTargets": 99 } }""", "Toystore:Membership:GossipTargets is 99; it must be 1 to 16.")]
     [InlineData("""{ "N": 20, "Store": "Memory" }""", "Toystore:N is 20; it must be 1 to 16.")]
     [InlineData("""{ "ClusterKeys": [ "secret" ] }""", "Toystore:ClusterKeys:0 must be Base64 of 16, 24 or 32 bytes.")]
+    [InlineData("""{ "PeerTls": "always" }""", "Toystore:PeerTls must be Accept or Prefer or Require")]
+    [InlineData("""{ "PeerTls": "require" }""", "Toystore:PeerCertificate (--peer-certificate) must name ")]
+    [InlineData("""{ "PeerCertificate": "n1.pem" }""", "Toystore:PeerAuthority (--peer-ca) must name ")]
     [InlineData("""{ "DataDirectory": "/proc/nowhere" }""", "Toystore:DataDirectory is /proc/nowhere: ")]
     [InlineData("""{ "Store": "RocksDb" }""", "Toystore:DataDirectory must name the directory for this node's data; it is empty.")]
     public void What_is_wrong_is_named_by_its_key_without_a_stack(string section, string problem)

@@ -50,6 +50,33 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void TLS_between_the_nodes_and_the_disk_key_are_flags_variables_or_properties()
+    {
+        var options = Read(
+                File.Replace("\"n\": 3,", "\"n\": 3, \"peerCa\": \"ca.pem\", \"peerTls\": \"prefer\",", StringComparison.Ordinal),
+                [("TOYSTORE_PEER_CERTIFICATE", "n1.pem"), ("TOYSTORE_DISK_KEY", "new")],
+                ("id", "n1"),
+                ("data", "/d"),
+                ("peer-key", "n1.key"),
+                ("peer-names", "any"),
+                ("old-disk-key", "old")
+            )
+            .Options();
+        Assert.Equal(
+            ("n1.pem", "n1.key", "ca.pem", PeerNamesKind.Any, PeerTlsMode.Prefer, "new", "old"),
+            (
+                options.PeerCertificate,
+                options.PeerKey,
+                options.PeerAuthority,
+                options.PeerNames,
+                options.PeerTls,
+                options.DiskKey,
+                options.OldDiskKey
+            )
+        );
+    }
+
+    [Fact]
     public void A_collector_may_also_stand_where_any_program_looks_for_it()
     {
         Assert.Null(Read(File, [], ("id", "n1"), ("data", "/d")).Otlp);
@@ -180,8 +207,9 @@ public sealed class ServeSettingsTests
     [Fact]
     public void The_defaults_of_the_help_are_those_of_a_node() => Assert.All(NodeSetting.All, setting =>
         {
-            var (plain, told) = (new ToystoreOptions(), new ToystoreOptions());
+            var (plain, told) = (new ToystoreOptions { PeerCertificate = "n1.pem" }, new ToystoreOptions { PeerCertificate = "n1.pem" });
             Assert.True(setting.TrySet(told, setting.Description.Split("[default: ")[1].TrimEnd(']')));
+            (plain.PeerTls, told.PeerTls) = (plain.PeerTlsInUse, told.PeerTlsInUse); // its default goes with a certificate
             Assert.All(typeof(ToystoreOptions).GetProperties().Where(property => property.PropertyType.IsValueType), property =>
                 Assert.Equal(property.GetValue(plain), property.GetValue(told))
             );

@@ -26,6 +26,18 @@ public sealed class StatusWatchTests
     }
 
     [Fact]
+    public async Task TLS_between_the_nodes_is_shown_once_a_member_has_it()
+    {
+        using var watched = new Watched();
+        await using var node = await watched.NodeAsync(
+            Samples.StatusJson,
+            Samples.StatusJson.Replace("\"durability\"", "\"peerTls\":\"prefer\",\"durability\"", StringComparison.Ordinal)
+        );
+        Assert.Equal(ExitCode.Done, await watched.RunAsync("--node", node.HostAndPort));
+        Assert.Equal((2, 1, 1), (Count(watched.Output, Quiet), Count(watched.Output, "peer tls"), Count(watched.Output, "prefer")));
+    }
+
+    [Fact]
     public async Task As_json_each_change_is_a_line()
     {
         using var watched = new Watched();
