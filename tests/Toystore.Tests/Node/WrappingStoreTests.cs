@@ -78,13 +78,12 @@ public sealed class WrappingStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_snapshot_kept_at_the_raise_is_erased_at_the_next_start()
+    public async Task What_a_crash_after_the_wrapping_left_is_erased_at_the_next_start()
     {
-        await WriteAsync("a", ClusterLevel.OfAccess - 1);
-        await using (var store = await OpenAsync("a"))
+        await WriteAsync(null);
+        await using (var raw = Plain())
         {
-            _ = store.TakeSnapshot(); // goes with the store
-            Assert.True(await store.RaiseAsync(ClusterLevel.OfAccess, Cancel));
+            await PutWrappedAsync(raw);
         }
 
         Assert.True(FilesHave(_secret));
@@ -163,7 +162,7 @@ public sealed class WrappingStoreTests : IDisposable
     public async Task A_node_does_not_start_while_it_cannot_tell_whether_its_secrets_are_wrapped()
     {
         var (disk, time) = (await WrappedInMemoryAsync(), new ManualTime());
-        disk.MakeUnreadable(Places[0].Key);
+        disk.IsOff = true;
         var opening = WrappingStore.OpenAsync(disk, null, null, time, _log, Cancel);
         while (!opening.IsCompleted)
         {
@@ -206,13 +205,17 @@ public sealed class WrappingStoreTests : IDisposable
     {
         var kept = new MemoryStore();
         await kept.RaiseAsync(ClusterLevel.OfAccess, Cancel);
+        await PutWrappedAsync(kept);
+        return new FaultyStore(kept);
+    }
+
+    private async Task PutWrappedAsync(IStore store)
+    {
         foreach (var place in Places)
         {
             var wrapped = KeyOf("a")!.Wrap(place, SystemRecord.Encode(place, _secret));
-            await kept.WriteAsync(new StoreBatch().Put(place, wrapped), Durability.Fsync, Cancel);
+            await store.WriteAsync(new StoreBatch().Put(place, wrapped), Durability.Fsync, Cancel);
         }
-
-        return new FaultyStore(kept);
     }
 
     private async Task HasSecretsAsync(IStore store)
@@ -249,8 +252,9 @@ public sealed class WrappingStoreTests : IDisposable
         return name is null ? null : DiskKey.Read(_files[name]);
     }
 
+    // Compression may take the bytes at either end for part of a repetition.
     private bool FilesHave(byte[] bytes) =>
         Directory
             .EnumerateFiles(_files["data"], "*", SearchOption.AllDirectories)
-            .Any(path => Path.GetFileName(path) != "LOCK" && File.ReadAllBytes(path).AsSpan().IndexOf(bytes) >= 0);
+            .Any(path => Path.GetFileName(path) != "LOCK" && File.ReadAllBytes(path).AsSpan().IndexOf(bytes.AsSpan()[4..^4]) >= 0);
 }
