@@ -10,7 +10,7 @@ internal sealed class AccessParts
     {
         agreement.Learned += access.Follow;
         var changes = new UserChanges(agreement, seams.Time);
-        Calls = new AccessCalls(agreement, seams.Network.Peers, access, requiresTls: false, seams.Time);
+        Calls = new AccessCalls(agreement, seams.Network.Peers, access, options.PeerTlsInUse == PeerTlsMode.Require, seams.Time);
         Cluster = new ClusterAccess(agreement, changes, Calls, access, seams.Time);
         var ageMax = options.AccessAge > TimeSpan.Zero ? options.AccessAge : null;
         Watch = new AccessWatch(agreement, changes, Calls, access, ageMax, seams.Time, seams.Log);

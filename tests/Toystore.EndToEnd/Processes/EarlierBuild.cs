@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Formats.Tar;
 
 namespace Toystore.EndToEnd.Processes;
@@ -11,8 +12,14 @@ internal static class EarlierBuild
     // Two cores build for other tests at the same time.
     private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
 
+    // Tests that run at the same time share one build.
+    private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = new();
+
     /// <summary>The path of its toystore.dll.</summary>
-    public static async Task<string> ToystoreDllAsync(string commit, CancellationToken cancellationToken)
+    public static Task<string> ToystoreDllAsync(string commit, CancellationToken cancellationToken) =>
+        Builds.GetOrAdd(commit, _ => new(() => BuildAsync(commit, cancellationToken))).Value;
+
+    private static async Task<string> BuildAsync(string commit, CancellationToken cancellationToken)
     {
         var built = Path.Combine(Dotnet.Repository, "artifacts", "earlier", commit);
         if (!Directory.Exists(built))
