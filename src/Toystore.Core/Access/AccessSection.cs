@@ -93,20 +93,30 @@ internal sealed class AccessSection
     /// <param name="name">The name.</param>
     /// <param name="isRole">True for a role.</param>
     /// <param name="rules">The rules, which name secrets by their hashes only.</param>
-    /// <param name="birth">A random number, for a user that is new.</param>
+    /// <param name="birth">A random number, for a user that is new, or whose log-ins all end.</param>
     /// <exception cref="RuleException">The name or a rule is invalid.</exception>
-    public AccessSection Set(string name, bool isRole, IEnumerable<string> rules, ulong birth)
+    public AccessSection Set(string name, bool isRole, IReadOnlyList<string> rules, ulong birth)
     {
         var before = Changeable(name, isRole) ?? new User(name, birth) { IsRole = isRole };
         var after = before.With(rules);
+        if (before.CanLogIn(hasAuthority: false) && !after.KeepsLogInsOf(before))
+        {
+            after = after with { Birth = birth }; // so that the sessions stay ended if the user is switched on, or gets a secret back
+        }
+
+        foreach (var word in rules.SelectMany(static rule => rule.Trim('(', ')').Split(' ')))
+        {
+            if (word is ['-', '%', .. var taken] && FindRole(taken) is null)
+            {
+                throw new RuleException($"There is no role '{taken}' to take away: choose from {NamesOf(Roles)}.");
+            }
+        }
+
         foreach (var role in after.Selectors.SelectMany(static selector => selector.Roles))
         {
             if (FindRole(role) is null || (isRole && _entries.ContainsKey(role)))
             {
-                var known = isRole ? BuiltIn : Roles;
-                throw new RuleException(
-                    $"{name} cannot have the role '{role}': choose from {string.Join(", ", known.Select(static each => each.Name))}."
-                );
+                throw new RuleException($"{name} cannot have the role '{role}': choose from {NamesOf(isRole ? BuiltIn : Roles)}.");
             }
         }
 
@@ -185,6 +195,8 @@ internal sealed class AccessSection
     }
 
     private static User RoleOf(string name, string rules) => new User(name, 0) { IsRole = true }.With(rules.Split(' '));
+
+    private static string NamesOf(IEnumerable<User> roles) => string.Join(", ", roles.Select(static role => role.Name));
 
     private static void Write(ByteWriter to, string[] words)
     {

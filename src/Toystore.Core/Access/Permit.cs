@@ -18,10 +18,10 @@ internal sealed class Permit
     {
         _grants = grants;
         IsUnrestricted = Array.Exists(grants, static grant => grant.IsUnrestricted);
-        ReadsAll = Array.Exists(grants, static grant => grant.HasAllKeys(KeyUse.Read));
+        ReadsAll = Array.Exists(grants, static grant => grant.IsListed && grant.HasAllKeys(KeyUse.Read));
     }
 
-    /// <summary>The compiled selectors. A request is allowed if one of them allows all of it.</summary>
+    /// <summary>The compiled selectors, then the roles that have patterns. A request is allowed if one of them allows all of it.</summary>
     public ReadOnlySpan<Grant> Grants => _grants;
 
     /// <summary>True if everything is allowed.</summary>
@@ -34,7 +34,7 @@ internal sealed class Permit
     public static Permit Of(User user, Func<string, Permit?> roles) =>
         new([
             .. user.Selectors.Select(selector => new Grant(selector, name => roles(name)?._grants[0])),
-            .. user.Selectors.SelectMany(static selector => selector.Roles).Distinct().SelectMany(name => roles(name)?._grants[1..] ?? []),
+            .. user.Selectors.SelectMany(selector => selector.Roles.SelectMany(name => roles(name)?.TakenBy(selector, name) ?? [])),
         ]);
 
     /// <summary>True if the right is given, whatever the keys.</summary>
@@ -77,7 +77,7 @@ internal sealed class Permit
     {
         foreach (var grant in _grants)
         {
-            if (grant.HasKey(key, KeyUse.Read))
+            if (grant.IsListed && grant.HasKey(key, KeyUse.Read))
             {
                 return true;
             }
@@ -106,6 +106,18 @@ internal sealed class Permit
 
         return found;
     }
+
+    // The patterns of a role hold for its own commands only, so they stay in grants of their own. The selector's patterns join those
+    // outside the role's parentheses: the role may have only channels, and the user the keys.
+    private IEnumerable<Grant> TakenBy(Selector selector, string name)
+    {
+        var later = selector.Commands.SkipWhile(rule => rule != $"+%{name}").Where(static rule => rule[1] != '%').ToList();
+        return
+        [
+            .. _grants[0].HasPatterns ? [new Grant(_grants[0], later, selector)] : (Grant[])[],
+            .. _grants[1..].Select(grant => new Grant(grant, later, Selector.None)),
+        ];
+    }
 }
 
 /// <summary>A compiled <see cref="Selector"/>.</summary>
@@ -116,28 +128,56 @@ internal sealed class Grant
     private readonly Pattern[] _keys;
     private readonly Pattern[] _channels;
 
-    /// <summary>Compiles a selector. <paramref name="roles"/> returns the first grant of a role; null if there is none.</summary>
+    /// <summary>
+    /// Compiles a selector, with the commands of its roles and without their patterns. <paramref name="roles"/> returns the first grant of
+    /// a role; null if there is none.
+    /// </summary>
     public Grant(Selector selector, Func<string, Grant?> roles)
     {
-        var taken = selector.Roles.Select(roles).OfType<Grant>().ToList();
-        _keys = [.. selector.Keys.Select(static key => new Pattern(key.Pattern, key.Use)), .. taken.SelectMany(static role => role._keys)];
-        _channels =
-        [
-            .. selector.Channels.Select(static channel => new Pattern(channel, KeyUse.Both)),
-            .. taken.SelectMany(static role => role._channels),
-        ];
+        (_keys, _channels) = PatternsOf(selector);
         foreach (var rule in selector.Commands)
         {
             Apply(rule[1..], rule[0] == '+', roles);
         }
     }
 
+    /// <summary>Creates the grant of a role as a user has it.</summary>
+    /// <param name="role">The grant of the role.</param>
+    /// <param name="later">The user's rules about commands after the role. They take rights away and give them back, but add none.</param>
+    /// <param name="more">The selector whose patterns count beside those of the role.</param>
+    public Grant(Grant role, IEnumerable<string> later, Selector more)
+    {
+        var (keys, channels) = PatternsOf(more);
+        (_keys, _channels) = ([.. role._keys, .. keys], [.. role._channels, .. channels]);
+        role._rights.CopyTo(_rights, 0);
+        _firstArguments.AddRange(role._firstArguments);
+        foreach (var rule in later)
+        {
+            Apply(rule[1..], rule[0] == '+', static _ => null);
+        }
+
+        _firstArguments.RemoveAll(first => !role.Has(first.Right) && !role._firstArguments.Contains(first));
+        _firstArguments.AddRange(role._firstArguments.Where(first => Has(first.Right)));
+        for (var index = 0; index < _rights.Length; index++)
+        {
+            _rights[index] &= role._rights[index];
+        }
+
+        IsListed = Rights.All.Any(right => Has(right) && right.Categories.Contains("read"));
+    }
+
+    /// <summary>True if listings show the keys that may be read. False for the grant of a role that has no command to read them.</summary>
+    public bool IsListed { get; } = true;
+
+    /// <summary>True if there is a pattern of keys or of channels.</summary>
+    public bool HasPatterns => _keys.Length + _channels.Length > 0;
+
     /// <summary>True if everything is allowed.</summary>
     public bool IsUnrestricted =>
         !_rights.Contains(false) && HasAllKeys(KeyUse.Both) && Array.Exists(_channels, static channel => channel.IsAll);
 
-    /// <summary>The bytes with which the matches of each pattern for reading begin.</summary>
-    public IEnumerable<byte[]> ReadPrefixes => _keys.Where(static key => key.Allows(KeyUse.Read)).Select(static key => key.Prefix);
+    /// <summary>The bytes with which the matches of each pattern for reading begin, if listings show them.</summary>
+    public IEnumerable<byte[]> ReadPrefixes => _keys.Where(key => IsListed && key.Allows(KeyUse.Read)).Select(static key => key.Prefix);
 
     /// <summary>True if the right is given.</summary>
     public bool Has(Right right) => _rights[right.Index] || right.IsFree;
@@ -186,6 +226,12 @@ internal sealed class Grant
 
         return false;
     }
+
+    private static (Pattern[] Keys, Pattern[] Channels) PatternsOf(Selector selector) =>
+        (
+            [.. selector.Keys.Select(static key => new Pattern(key.Pattern, key.Use))],
+            [.. selector.Channels.Select(static channel => new Pattern(channel, KeyUse.Both))]
+        );
 
     // A name that this release does not know allows nothing.
     private void Apply(string name, bool allows, Func<string, Grant?> roles)

@@ -55,7 +55,7 @@ internal sealed record Selector
             "resetkeys" => this with { Keys = [] },
             "allchannels" or "&*" => this with { Channels = [Everything] },
             "resetchannels" => this with { Channels = [] },
-            "allcommands" or "+@all" => this with { Commands = ["+@all"] },
+            "allcommands" or "+@all" => this with { Commands = ["+@all", .. Roles.Select(static role => $"+%{role}")] },
             "nocommands" or "-@all" => this with { Commands = ["-@all"] },
             ['~', ..] => WithKeys(rule[1..], KeyUse.Both),
             ['%', 'r', '~', ..] => WithKeys(rule[3..], KeyUse.Read),

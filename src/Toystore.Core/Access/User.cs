@@ -4,7 +4,7 @@ namespace Toystore.Core.Access;
 
 /// <summary>A user or a role, as the rules of Redis' <c>ACL SETUSER</c> have made it (docs/security.md). Immutable.</summary>
 /// <param name="Name">The name, which no other user or role has.</param>
-/// <param name="Birth">A random number that tells the user from an earlier one of the same name, whose sessions have ended.</param>
+/// <param name="Birth">A random number that sessions carry. It is drawn anew whenever all sessions of this name end.</param>
 internal sealed record User(string Name, ulong Birth)
 {
     /// <summary>The name of the user for clients that name none.</summary>
@@ -94,7 +94,14 @@ internal sealed record User(string Name, ulong Birth)
             }
             catch (RuleException problem)
             {
-                throw new RuleException($"Error in ACL SETUSER modifier '{rule}': {problem.Message}");
+                // The hash of a password lets others guess at what was typed.
+                var shown = rule switch
+                {
+                    ['$', ..] => ">...",
+                    ['!', '$', ..] => "<...",
+                    _ => rule,
+                };
+                throw new RuleException($"Error in ACL SETUSER modifier '{shown}': {problem.Message}");
             }
         }
 
@@ -105,6 +112,9 @@ internal sealed record User(string Name, ulong Birth)
 
     /// <summary>True if some client could come in as this user. <paramref name="hasAuthority"/>: true if certificates count.</summary>
     public bool CanLogIn(bool hasAuthority) => IsOn && (NeedsNoSecret || Secrets.Count > 0 || hasAuthority);
+
+    /// <summary>True if some client that has logged in as the user was before a change may go on.</summary>
+    public bool KeepsLogInsOf(User before) => IsOn && (NeedsNoSecret || Secrets.Exists(before.Secrets.Contains));
 
     /// <summary>Returns the line that <c>ACL LIST</c> shows.</summary>
     public string ToLine() => $"{(IsRole ? "role" : "user")} {Name} {string.Join(' ', Rules)}";

@@ -18,6 +18,8 @@ public sealed class RulesTests
     [InlineData("+get -get +set +get", "off resetchannels -@all +set +get")]
     [InlineData("+get ~a allcommands allkeys allchannels nopass", "off nopass ~* &* +@all")]
     [InlineData("+%reader +%writer -%reader", "off resetchannels -@all +%writer")]
+    [InlineData("+%reader -get +@all", "off resetchannels +@all +%reader")]
+    [InlineData("+%reader -@all", "off resetchannels -@all")]
     [InlineData("(~a +get) ( ~a +get ) (+set)", "off resetchannels -@all (~a resetchannels -@all +get) (resetchannels -@all +set)")]
     [InlineData("on nopass ~a (+get) reset", "off resetchannels -@all")]
     public void Rules_are_shown_in_a_form_that_makes_the_same_user(string rules, string shown)
@@ -28,6 +30,8 @@ public sealed class RulesTests
 
     [Theory]
     [InlineData("+%nobody", "u cannot have the role 'nobody': choose from reader, writer, operator, admin.")]
+    [InlineData("-%nobody", "There is no role 'nobody' to take away: choose from reader, writer, operator, admin.")]
+    [InlineData("(+get -%nobody)", "There is no role 'nobody'")]
     [InlineData("$pbkdf2-sha256$999999999$00$00", "The password hash must be")]
     [InlineData(">plain", "Syntax error")]
     [InlineData("+", "Unknown command")]
@@ -53,15 +57,69 @@ public sealed class RulesTests
     [InlineData("+%support", "get tickets/1", true)]
     [InlineData("+%support", "del notes/1", true)]
     [InlineData("+%support", "del tickets/1", false)]
+    [InlineData("+%support +%writer ~shop:*", "del tickets/1", false)]
+    [InlineData("+%support +%writer ~shop:*", "get tickets/1", true)]
+    [InlineData("+%support +%writer ~shop:*", "del shop:1", true)]
+    [InlineData("+%support +del", "del tickets/1", false)]
+    [InlineData("+%support ~shop:*", "get shop:1", true)]
+    [InlineData("+%support ~shop:*", "del shop:1", false)]
+    [InlineData("+%support -get", "get tickets/1", false)]
+    [InlineData("+%support -get", "strlen tickets/1", true)]
+    [InlineData("+%support -get +%reader", "get tickets/1", false)]
+    [InlineData("+%support -del", "del notes/1", false)]
+    [InlineData("+%support +@all", "get tickets/1", true)]
+    [InlineData("+%support +@all", "del tickets/1", false)]
+    [InlineData("+%admin -flushall", "flushall a", false)]
+    [InlineData("+%admin -flushall", "del a", true)]
+    [InlineData("+%admin -@write +set", "set a", true)]
+    [InlineData("+%admin +@all", "set a", true)]
+    [InlineData("+%deputy", "get a", true)]
+    [InlineData("+%deputy -get", "get a", false)]
+    [InlineData("+%deputy +del", "del a", false)]
     public void A_role_gives_its_commands_keys_and_selectors(string rules, string request, bool isAllowed)
     {
         var section = Keyed.Set("support", isRole: true, ["+%reader", "~tickets/*", "(+del ~notes/*)"], 1);
-        section = section.Set("u", isRole: false, rules.Split(' '), 1);
+        section = section.Set("deputy", isRole: true, ["+%operator", "-del"], 1).Set("u", isRole: false, rules.Split(' '), 1);
         var right = Rights.Of(request.Split(' ')[0]);
         Assert.Equal(
             isAllowed,
             section.PermitOf(section.Find("u")!).May(right, Encoding.UTF8.GetBytes(request.Split(' ')[1]), right.First)
         );
+    }
+
+    [Fact]
+    public void A_role_lends_its_channels_to_no_other_command_and_shows_no_keys_that_it_cannot_read()
+    {
+        var section = Keyed.Set("feed", isRole: true, ["+subscribe", "+set", "&news", "~log/*"], 1);
+        section = section.Set("u", isRole: false, ["+%feed", "+%writer", "~shop:*"], 1);
+        var permit = section.PermitOf(section.Find("u")!);
+        Assert.True(permit.MayUseChannel(Rights.Of("subscribe"), [.. "news"u8]));
+        Assert.False(permit.MayUseChannel(Rights.Of("publish"), [.. "news"u8]));
+        Assert.Equal((true, false), (permit.Shows("shop:1"u8), permit.Shows("log/1"u8)));
+    }
+
+    [Theory]
+    [InlineData("!")]
+    [InlineData("")]
+    public void The_error_about_a_password_does_not_show_its_hash(string sign)
+    {
+        var full = string.Join(' ', Enumerable.Range(0, 8).Select(static digit => $"#{new string((char)('0' + digit), 64)}"));
+        var hash = SecretHashes.Derive($"$pbkdf2-sha256$1${new string('0', 32)}$", "typed"u8);
+        Assert.DoesNotContain(
+            hash[^64..],
+            Assert.Throws<RuleException>(() => With($"{full} {sign}{hash}")).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(false, 500)]
+    [InlineData(true, 350)]
+    public void As_many_users_fit_as_the_manual_says(bool hasPassword, int count)
+    {
+        var hash = hasPassword ? $"{SecretHashes.RecipeFor(Clusters.Id, "u")}{new string('a', 64)}" : $"#{new string('a', 64)}";
+        var each = Keyed.Set("shop-123", false, ["on", hash, "+%writer", "~shop-123:*"], 1).Encode().Length - Keyed.Encode().Length;
+        Assert.InRange(AccessSection.BytesMax / each, count, count + 20);
     }
 
     [Fact]
