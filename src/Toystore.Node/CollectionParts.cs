@@ -24,7 +24,10 @@ internal sealed class CollectionParts
             new KeyspaceLimits((int)basis.Limits.ValueBytesMax, Runtime.MemoryShares.OfProcess.Collections),
             basis.Random,
             seams.Time
-        );
+        )
+        {
+            Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
+        };
         Runner = new JobRunner(parts, coordinator, rounds, Tidier.Note, message =>
             _ = publisher.PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text).AsTask()
         );

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Toystore.Node;
+using Toystore.Node.Access;
 using Toystore.Node.Peers;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
@@ -26,14 +27,36 @@ internal static class Doors
         }
     }
 
-    /// <summary>Rejects options by what a node that has started finds on its disk. One that joins has yet to learn the users.</summary>
+    /// <summary>
+    /// Rejects options by what a node that has started finds on its disk. One that has yet to learn the users from others starts with its
+    /// doors closed, and logs an error if it learns of none.
+    /// </summary>
     /// <exception cref="SettingsException">The message lists everything that is wrong.</exception>
-    public static async Task CheckAsync(this ToystoreServerOptions doors, ToystoreNode node, bool joins)
+    public static async Task CheckAsync(this ToystoreServerOptions doors, ToystoreNode node, ToystoreOptions options, ILogger logger)
     {
-        await (doors.Unguarded().Any() ? node.Loaded : Task.CompletedTask);
-        var now = node.Access.Now;
-        doors.Check(now.IsKnown ? now.Section.Users.Any(static user => user.CanLogIn(hasAuthority: false)) : joins);
+        var (access, isUnguarded) = (node.Access, doors.Unguarded().Any());
+        await (isUnguarded ? node.Loaded : Task.CompletedTask);
+        var now = access.Now;
+        doors.Check(now.IsKnown ? HasUsers(now) : options.HasOthers());
+        if (isUnguarded && !now.IsKnown)
+        {
+            _ = WarnAsync();
+        }
+
+        async Task WarnAsync()
+        {
+            await access.Known;
+            if (!HasUsers(access.Now))
+            {
+                Log.StaysClosed(logger, doors.ClosedWithoutUsers);
+            }
+        }
+
+        static bool HasUsers(AccessState state) => state.Section.Users.Any(static user => user.CanLogIn(hasAuthority: false));
     }
+
+    /// <summary>True if a node with these options can learn users from others. The only founder of a cluster cannot.</summary>
+    public static bool HasOthers(this ToystoreOptions options) => options.Joins || options.Members.Count > 1;
 
     /// <summary>
     /// Makes a web server listen for HTTP, unless <paramref name="http"/> is null, and for Redis clients, if the options have an address

@@ -62,7 +62,7 @@ internal sealed class MemberServer(
             ClientAuthority = access.Value.ClientAuthority,
         };
         var member = services.GetRequiredService<ToystoreNode>();
-        await doors.CheckAsync(member, node.Value.Joins);
+        await doors.CheckAsync(member, node.Value, loggers.CreateLogger<MemberServer>());
         var admission = doors.AccessTo(member.Access, time);
         _metrics = new DoorMetrics(node.Value);
         var options = new KestrelServerOptions { ApplicationServices = services };

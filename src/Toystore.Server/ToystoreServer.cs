@@ -34,7 +34,7 @@ public static class ToystoreServer
         ArgumentNullException.ThrowIfNull(doors);
         var options = new ToystoreOptions();
         configure(options);
-        doors.Check(mayHaveUsers: options.Joins || options.OpenStore is not null || HasFiles(options.DataDirectory));
+        doors.Check(mayHaveUsers: options.HasOthers() || options.OpenStore is not null || HasFiles(options.DataDirectory));
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddSimpleConsole(console =>
         {
@@ -49,7 +49,12 @@ public static class ToystoreServer
         logging?.Invoke(builder.Logging);
 
         builder.Services.AddToystore(configure);
-        builder.Services.AddHostedService(services => new UserCheck(doors, services.GetRequiredService<ToystoreNode>(), options.Joins));
+        builder.Services.AddHostedService(services => new UserCheck(
+            doors,
+            services.GetRequiredService<ToystoreNode>(),
+            options,
+            services.GetRequiredService<ILogger<ToystoreNode>>()
+        ));
         builder.Services.AddSingleton(services =>
             doors.AccessTo(services.GetRequiredService<ToystoreNode>().Access, services.GetRequiredService<TimeProvider>())
         );
@@ -108,9 +113,9 @@ public static class ToystoreServer
     }
 
     // Runs after the node has started, and before the web server does.
-    private sealed class UserCheck(ToystoreServerOptions doors, ToystoreNode node, bool joins) : IHostedService
+    private sealed class UserCheck(ToystoreServerOptions doors, ToystoreNode node, ToystoreOptions options, ILogger logger) : IHostedService
     {
-        public Task StartAsync(CancellationToken cancellationToken) => doors.CheckAsync(node, joins);
+        public Task StartAsync(CancellationToken cancellationToken) => doors.CheckAsync(node, options, logger);
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

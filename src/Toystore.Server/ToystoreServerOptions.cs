@@ -53,6 +53,10 @@ public sealed record ToystoreServerOptions
     /// <summary>The names of the access settings as the user knows them, for messages.</summary>
     internal AccessNames Names { get; init; } = AccessNames.CommandLine;
 
+    /// <summary>The reason why doors that others reach let nobody in while the cluster has no users, and what to do.</summary>
+    internal string ClosedWithoutUsers =>
+        $"Other machines reach this node, it has no token, and the cluster has no user who can log in: it lets nobody in. Restart it with a token in {Names.Token}, or add a user at another member.";
+
     /// <summary>Returns the access control of these doors in front of a node.</summary>
     internal DoorAccess AccessTo(NodeAccess node, TimeProvider time)
     {
@@ -63,6 +67,7 @@ public sealed record ToystoreServerOptions
         {
             IsOpen = isOpen,
             ChecksHost = isOpen,
+            ClosedWithoutUsers = isOpen || AsksWho ? null : ClosedWithoutUsers,
             TakesCertificates = ClientAuthority is not null,
         };
     }

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 
 namespace Toystore.Node.Access;
 
@@ -13,13 +14,20 @@ namespace Toystore.Node.Access;
 internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
 {
     private readonly Lock _lock = new(); // guards changes of the state
+    private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AccessState _now = AccessState.Unknown;
 
     /// <summary>Raised after <see cref="Now"/> has changed.</summary>
     public event Action? Changed;
 
+    /// <summary>Raised for a refusal inside a script that this node runs, with its entry and its <see cref="Denial.Reason"/>.</summary>
+    public event Action<AuditEntry, string>? RefusedInScript;
+
     /// <summary>The state. It stays the same object while the users stay the same, also over the many topologies of a move.</summary>
     public AccessState Now => _now;
+
+    /// <summary>Completes when the node has its first topology; never if it stops before.</summary>
+    public Task Known => _known.Task;
 
     /// <summary>The audit log.</summary>
     public AuditLog Audit => audit;
@@ -34,7 +42,8 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
     public bool TakesCertificates { get; set; }
 
     /// <summary>Judges by the users of a topology from now on. To be called in order.</summary>
-    public void Follow(Topology topology) =>
+    public void Follow(Topology topology)
+    {
         Change(now =>
             now.Cluster == topology.ClusterId && now.Section.Encode().AsSpan().SequenceEqual(topology.Access.Encode())
                 ? now
@@ -44,9 +53,22 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
                     Cluster = topology.ClusterId,
                 }
         );
+        _known.TrySetResult();
+    }
 
     /// <summary>Notes whether the users may be out of date (<see cref="AccessState.IsStale"/>). Returns true if that is news.</summary>
     public bool NoteStale(bool isStale) => Change(now => now.IsStale == isStale ? now : now with { IsStale = isStale });
+
+    /// <summary>Logs the commands that the scripts of a user were refused. The address of the client is not known here.</summary>
+    public void NoteRefusals(string user, List<ScriptRefusal> refusals)
+    {
+        foreach (var (right, reason, name) in refusals)
+        {
+            var entry = new AuditEntry(user, "?", "script", right.Name, "refused") { Key = name is null ? null : audit.Shown(name) };
+            audit.Add(entry);
+            RefusedInScript?.Invoke(entry, reason);
+        }
+    }
 
     private bool Change(Func<AccessState, AccessState> change)
     {

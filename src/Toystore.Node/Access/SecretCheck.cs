@@ -16,8 +16,8 @@ internal sealed class SecretCheck(TimeProvider time)
     /// <summary>The number of wrong passwords for one name that are looked at from one address in a second.</summary>
     public const int FailuresMax = 5;
 
-    private const int WaitingMax = 16;
-    private const int WaitingOfAddressMax = 4;
+    private const int WaitingMax = 64; // the last one waits some 6 s
+    private const int WaitingOfAddressMax = 32; // many clients may be behind one proxy
     private const int EntriesMax = 4096;
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

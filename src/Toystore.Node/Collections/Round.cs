@@ -205,6 +205,11 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             }
 
             var (reply, missing) = Run(job);
+            if (_keys.TakeRefusals() is { } refusals && missing is null) // a job that misses keys runs again
+            {
+                parts.Refused(job.User!, refusals);
+            }
+
             if (missing is null || _unopened?.Overlaps(missing) == true)
             {
                 return reply;
@@ -320,6 +325,9 @@ internal sealed record RoundParts(
     TimeProvider Time
 )
 {
+    /// <summary>The action that logs the commands which the scripts of a user were refused.</summary>
+    public Action<string, List<ScriptRefusal>> Refused { get; init; } = static (_, _) => { };
+
     /// <summary>The action that follows a commit.</summary>
     public Action<CommitPlan> Committed { get; init; } = static _ => { };
 }

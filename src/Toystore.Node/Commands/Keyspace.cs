@@ -16,8 +16,11 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>The length of the longest key of a collection, in bytes. The key is part of the key of each element.</summary>
     public const int CollectionKeyBytesMax = 3072;
 
+    private const int RefusalsMax = 16;
+
     private readonly Dictionary<Key, OpenKey> _open = [];
     private readonly List<Change> _journal = [];
+    private List<ScriptRefusal>? _refusals;
     private ulong? _seed;
     private NodeRandom? _draws;
 
@@ -44,6 +47,22 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     /// <summary>The open keys.</summary>
     public Dictionary<Key, OpenKey>.ValueCollection Keys => _open.Values;
+
+    /// <summary>Notes that <see cref="Permit"/> refuses a script's command. Only the first 16 are kept until they are taken.</summary>
+    public void NoteRefusal(Right right, Denial denial, Words request)
+    {
+        if ((_refusals ??= []).Count < RefusalsMax)
+        {
+            _refusals.Add(new ScriptRefusal(right, denial.Reason, denial.IsOfWord ? request.Word(denial.Word).ToArray() : null));
+        }
+    }
+
+    /// <summary>Returns the refusals since the last call; null if there are none.</summary>
+    public List<ScriptRefusal>? TakeRefusals()
+    {
+        (var taken, _refusals) = (_refusals, null);
+        return taken;
+    }
 
     /// <summary>Makes a key available to commands.</summary>
     public void Open(OpenKey key)

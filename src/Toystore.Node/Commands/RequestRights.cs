@@ -116,11 +116,22 @@ internal static class RequestRights
 /// <param name="Word">The index of the key, channel or option that is not allowed.</param>
 internal readonly record struct Denial(DenialKind Kind, int Word)
 {
-    /// <summary>The words with which the refusal of a script's command begins.</summary>
-    public const string OfScripts = "ERR The user executing the script can't ";
+    private const string OfScripts = "ERR The user executing the script can't ";
 
     /// <summary>True unless the request is allowed.</summary>
     public bool IsThere => Kind != DenialKind.None;
+
+    /// <summary>True if a key or a channel is not allowed, which is at <see cref="Word"/>.</summary>
+    public bool IsOfWord => Kind is DenialKind.Key or DenialKind.Channel;
+
+    /// <summary>The kind of right that is missing, in the words of <c>ACL LOG</c>.</summary>
+    public string Reason =>
+        Kind switch
+        {
+            DenialKind.Key => "key",
+            DenialKind.Channel => "channel",
+            _ => "command",
+        };
 
     /// <summary>Returns the error for a client.</summary>
     public Reply.Error ToError(Right right, Words request) =>
@@ -146,6 +157,12 @@ internal readonly record struct Denial(DenialKind Kind, int Word)
             _ => ToError(right, request),
         };
 }
+
+/// <summary>A command that a script has called, and that its user may not run.</summary>
+/// <param name="Right">The right of the command.</param>
+/// <param name="Reason">See <see cref="Denial.Reason"/>.</param>
+/// <param name="Name">The key or channel that is not allowed; null if the command is not.</param>
+internal sealed record ScriptRefusal(Right Right, string Reason, byte[]? Name);
 
 /// <summary>The kinds of rights that a request may lack, in the order in which they are checked.</summary>
 internal enum DenialKind

@@ -21,14 +21,15 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     /// <summary>The shortest token, in characters: too long to be guessed if it was drawn at random.</summary>
     public const int TokenCharsMin = 16;
 
-    private const int NotedMax = 4096;
-    private static readonly TimeSpan BetweenNotes = TimeSpan.FromHours(1);
+    private const string Unlearned = "The node is starting, and does not know the cluster's users yet. Try again in a moment.";
 
     private readonly byte[][] _tokens = [.. tokens.Select(Encoding.ASCII.GetBytes)];
-    private readonly Dictionary<(object? Host, string Door), long> _noted = []; // when the token was last logged; guards itself
 
     /// <summary>True if clients need not say who they are until the cluster has a user. By default, if there is no token.</summary>
     public bool IsOpen { get; init; } = tokens.Count == 0;
+
+    /// <summary>The reason why nobody is let in while the cluster has no user, in sentences; null if somebody is.</summary>
+    public string? ClosedWithoutUsers { get; init; }
 
     /// <summary>True if the doors have an authority for clients, so that a certificate which gets through is valid.</summary>
     public bool TakesCertificates { get; init; }
@@ -53,6 +54,9 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
 
     /// <summary>The last refusals at these doors.</summary>
     public RefusalLog Refusals { get; } = new(time);
+
+    /// <summary>The notes of who uses a token at these doors.</summary>
+    public TokenNotes TokenNotes { get; } = new(node, time);
 
     /// <summary>True if a text could be a token: 16 to 256 visible characters of ASCII, none of them a comma or a semicolon.</summary>
     public static bool IsToken(string text) =>
@@ -86,11 +90,7 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     public Caller OfToken(Origin origin)
     {
         var caller = new Caller(this, Identity.Token, origin);
-        if (Now.Section.IsEnforced && IsDue(origin))
-        {
-            node!.Audit.Add(caller.Entry("auth", "allowed"));
-        }
-
+        TokenNotes.Note(caller);
         return caller;
     }
 
@@ -101,6 +101,11 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     public async ValueTask<Login> LogInAsync(string name, ReadOnlyMemory<byte> secret, Origin origin)
     {
         var now = Now;
+        if (node is not null && !now.IsKnown && User.IsName(name) && name is not (User.Default or User.Token))
+        {
+            return Login.Later(Unlearned);
+        }
+
         var verdict =
             now.Section.IsEnforced && User.IsName(name)
                 ? await node!.Secrets.CheckAsync(now.Section, now.Cluster, name, secret, origin.HostText)
@@ -128,11 +133,12 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
         return Starting();
     }
 
-    /// <summary>Returns the outcome for a client that is not let in: it may try again if the node cannot know its users yet.</summary>
+    /// <summary>Returns the outcome for a client that is not let in: it may try again if nobody is, until the node has users.</summary>
     public Login Starting() =>
-        node is not null && !Now.IsKnown && !IsOpen && tokens.Count == 0 && !TakesCertificates
-            ? Login.Later("The node is starting, and does not know the cluster's users yet. Try again in a moment.")
-            : default;
+        node is null || IsOpen || tokens.Count > 0 || TakesCertificates ? default
+        : !Now.IsKnown ? Login.Later(Unlearned)
+        : !Now.Section.IsEnforced && ClosedWithoutUsers is { } reason ? Login.Later(reason)
+        : default;
 
     /// <summary>Notes the refusal of a stranger, if it has shown a certificate.</summary>
     public void RefuseCertificate(Caller stranger)
@@ -148,7 +154,7 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     /// <param name="entry">The entry.</param>
     /// <param name="reason">The kind of right that is missing: <c>auth</c>, <c>command</c>, <c>key</c> or <c>channel</c>.</param>
     /// <param name="what">The command, key or channel that was refused.</param>
-    /// <param name="context">The place of a Redis command: <c>toplevel</c>, <c>multi</c> or <c>lua</c>.</param>
+    /// <param name="context">The place of a Redis command: <c>toplevel</c> or <c>multi</c>.</param>
     public void Refuse(AuditEntry entry, string reason, string what, string context = "toplevel")
     {
         node?.Audit.Add(entry);
@@ -164,25 +170,6 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
             is [var only]
             ? only.GetSingleElementValue() ?? ""
             : "";
-
-    private bool IsDue(Origin origin)
-    {
-        lock (_noted)
-        {
-            if (_noted.TryGetValue((origin.Host, origin.Door), out var last) && time.GetElapsedTime(last) < BetweenNotes)
-            {
-                return false;
-            }
-
-            if (_noted.Count >= NotedMax)
-            {
-                _noted.Clear();
-            }
-
-            _noted[(origin.Host, origin.Door)] = time.GetTimestamp();
-            return true;
-        }
-    }
 }
 
 /// <summary>The outcome of a log-in; <c>default</c> for a wrong name or secret.</summary>

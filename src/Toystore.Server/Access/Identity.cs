@@ -45,6 +45,12 @@ internal sealed record Identity
     /// <summary>True if the client has shown a token, a certificate or a secret.</summary>
     public bool IsProved => _proof is Proof.Token or Proof.Certificate || Hash.Length > 0;
 
+    /// <summary>True if the client has shown a token.</summary>
+    public bool IsToken => _proof == Proof.Token;
+
+    /// <summary>True if no change of users can take a right from the client.</summary>
+    public bool IsLasting => _proof is Proof.Token or Proof.Application && Session is null;
+
     /// <summary>Returns the identity of a client with a certificate of the node's authority.</summary>
     public static Identity OfCertificate(string commonName) => new(Proof.Certificate, commonName);
 

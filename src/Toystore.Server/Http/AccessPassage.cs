@@ -28,7 +28,7 @@ internal sealed class AccessPassage(DoorAccess access, string door)
     /// <summary>Answers a request with the problem for which it is not let in.</summary>
     public static ValueTask RefuseAsync(HttpContext context, Problem problem)
     {
-        if (problem == Problem.Stranger)
+        if (problem.Status == StatusCodes.Status401Unauthorized)
         {
             context.Response.Headers.WWWAuthenticate = Challenges;
         }
@@ -46,7 +46,7 @@ internal sealed class AccessPassage(DoorAccess access, string door)
         // An open node ignores the header, and so does an application that asks for itself: it may be meant for a proxy, or for that.
         var (origin, header) = (OriginOf(context), context.Request.Headers.Authorization);
         return header.Count == 0 || access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced)
-            ? new(WithoutSecret(context, origin))
+            ? new(WithoutSecret(context, origin, Problem.Stranger))
             : LogInAsync(context, origin, header.ToString());
     }
 
@@ -55,10 +55,10 @@ internal sealed class AccessPassage(DoorAccess access, string door)
         {
             ({ } caller, _) => Checked(context, caller),
             (_, { } delay) => (null, Problem.Later(delay)),
-            _ => access.Now.Section.IsEnforced ? (null, Problem.Stranger) : WithoutSecret(context, origin),
+            _ => access.Now.Section.IsEnforced ? (null, Problem.WrongSecret) : WithoutSecret(context, origin, Problem.WrongSecret),
         };
 
-    private (Caller?, Problem?) WithoutSecret(HttpContext context, Origin origin)
+    private (Caller?, Problem?) WithoutSecret(HttpContext context, Origin origin, Problem refusal)
     {
         var caller =
             !access.TrustsAll && SessionCookie.Read(context.Request, access) is { } identity
@@ -66,11 +66,12 @@ internal sealed class AccessPassage(DoorAccess access, string door)
                 : access.Of(origin, context.Connection.ClientCertificate);
         if (caller.IsIn)
         {
+            access.TokenNotes.Note(caller);
             return Checked(context, caller);
         }
 
         access.RefuseCertificate(caller);
-        return (null, access.Starting().Delay is { } delay ? Problem.Later(delay) : Problem.Stranger);
+        return (null, access.Starting().Delay is { } delay ? Problem.Later(delay) : refusal);
     }
 
     private (Caller?, Problem?) Checked(HttpContext context, Caller caller) =>

@@ -60,7 +60,9 @@ internal sealed class HttpDoor(
         else if (path.StartsWith("/health/", StringComparison.Ordinal))
         {
             // The programs that watch a node have no secret. A target like /health/../v1/keys is not theirs.
-            handling = context.Request.Path.StartsWithSegments("/health") ? _health.Handle(context, path[8..]) : AdmitAsync(context, target);
+            handling = context.Request.Path.StartsWithSegments("/health")
+                ? _health.Handle(context, path[8..])
+                : AdmitAsync(context, target);
         }
         else if (
             path.StartsWith("/v1/", StringComparison.Ordinal)
@@ -137,11 +139,12 @@ internal sealed class HttpDoor(
             : Answer.Problem(context, Problem.NoSuchPath);
     }
 
-    // A node without a topology may learn of users while it waits for the body of a request.
+    // Users may change while a request waits for its body, or for the node's first topology.
     private IToystore StoreOf(Caller caller, HttpContext context)
     {
         _copies?.Set(context.Response);
-        return caller.IsUnchecked && (access.Node is null || access.Now.IsKnown) ? store : new GuardedStore(store, caller, throws: true);
+        var isFinal = access.Node is null || caller.Identity.IsLasting || (access.Now.IsKnown && HttpMethods.IsGet(context.Request.Method));
+        return caller.IsUnchecked && isFinal ? store : new GuardedStore(store, caller, throws: true);
     }
 
     // A client that has proved who it is may change the cluster from another machine, and over TLS also its keys.

@@ -58,6 +58,13 @@ internal sealed class Problem(string name, int status, string title, string deta
         "Send a user's name and secret ('Authorization: Bearer NAME:SECRET', or Basic), or a token of the node ('Authorization: Bearer TOKEN'); for toystore, put them into TOYSTORE_USER and TOYSTORE_SECRET, or into TOYSTORE_TOKEN. A certificate that the node trusts does as well."
     );
 
+    public static readonly Problem WrongSecret = new(
+        "unauthorized",
+        401,
+        "The log-in is refused",
+        "The name and secret, or the token, are refused: they are wrong, or the user is switched off or removed. For toystore, check TOYSTORE_USER and TOYSTORE_SECRET, or else TOYSTORE_TOKEN."
+    );
+
     public static readonly Problem WrongHost = new(
         "wrong-host",
         421,
@@ -114,7 +121,7 @@ internal sealed class Problem(string name, int status, string title, string deta
 
     public static Problem NotAllowed(string detail) => new("not-allowed", 403, "The user lacks a right", detail);
 
-    public static Problem UsersUnchanged(string detail) => new("users-unchanged", 409, "The users are not known to be changed", detail);
+    public static Problem UsersUnchanged(string detail) => new("users-unchanged", 409, "The change of users is refused", detail);
 
     /// <summary>Returns the problem of a request that cannot be judged or logged now. Nothing was done.</summary>
     public static Problem Later(string detail) => new("unavailable", 503, "The request cannot be let in now", detail) { RetryAfter = "1" };

@@ -60,20 +60,12 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         {
             var words = (translate?.Invoke(request) ?? request).Kept();
             var user = store.Name is "eval" or "eval_ro" ? session.Caller.UserOfScripts() : null;
-            var job = new Job([words]) { IsStrict = session.ReadsWatched(store, words), User = user };
-            return user is null ? RunAsync(job) : RunScriptAsync(session, job);
+            return RunAsync(new Job([words]) { IsStrict = session.ReadsWatched(store, words), User = user });
         }
         catch (CommandException problem)
         {
             return new ValueTask<Reply>(problem.Reply);
         }
-    }
-
-    private async ValueTask<Reply> RunScriptAsync(RespSession session, Job job)
-    {
-        var reply = await RunAsync(job);
-        session.Caller.NoteScriptRefusal(reply);
-        return reply;
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)

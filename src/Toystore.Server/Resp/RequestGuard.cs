@@ -45,13 +45,8 @@ internal static class RequestGuard
 
         command.Calls.Reject();
         var right = command.Right.For(request);
-        var (entry, reason) = denial.Kind switch
-        {
-            DenialKind.Key => (caller.Entry(right, "refused", request.Word(denial.Word)), "key"),
-            DenialKind.Channel => (caller.Entry(right, "refused", request.Word(denial.Word)), "channel"),
-            _ => (caller.Entry(right.Name, "refused"), "command"),
-        };
-        caller.Access.Refuse(entry, reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
+        var entry = denial.IsOfWord ? caller.Entry(right, "refused", request.Word(denial.Word)) : caller.Entry(right.Name, "refused");
+        caller.Access.Refuse(entry, denial.Reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
         return denial.ToError(right, request);
     }
 
@@ -72,16 +67,6 @@ internal static class RequestGuard
         }
 
         return isKept ? null : Unlogged;
-    }
-
-    /// <summary>Logs the refusal of a command that a script has called, if that has ended the script.</summary>
-    public static void NoteScriptRefusal(this Caller caller, Reply reply)
-    {
-        if (reply is Reply.Error(var text) && text.StartsWith(Denial.OfScripts, StringComparison.Ordinal))
-        {
-            var entry = caller.Entry("eval", "refused") with { Detail = "a script has called a command that is not allowed" };
-            caller.Access.Refuse(entry, "command", "eval", "lua");
-        }
     }
 
     /// <summary>Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.</summary>

@@ -105,7 +105,7 @@ internal sealed partial class RespConnection
         pending = pending with { Reply = default }; // it may hold a large value
         if (reply is Reply.Later && (isOpen || ((pending.Command!.Writes || pending.Command.FollowsWrites) && !_isCut)))
         {
-            reply = await ReplyOfAsync(Run(pending.Command!, pending.Request!));
+            reply = await ReplyOfAsync(RunLate(pending.Command!, pending.Request!));
         }
 
         if (isOpen && !pending.IsSilent && IsLarge(reply))
@@ -238,7 +238,7 @@ internal sealed partial class RespConnection
 
         request!.HasReplyRoom = place.IsThere;
         var later = place.IsThere
-            ? await ReplyOfAsync(Run(command!, request))
+            ? await ReplyOfAsync(RunLate(command!, request))
             : Errors.Of(new ReadOutcome.Overloaded(TimeSpan.FromSeconds(1)));
         return (later, place);
     }

@@ -190,6 +190,12 @@ internal sealed partial class RespConnection(
             return;
         }
 
+        // The users may have changed while the request waited.
+        if (command is not null && !ReferenceEquals(session.Caller.Permit, session.CheckedUnder) && Refuse(command, request) is { } refusal)
+        {
+            (command, problem, waits) = (null, refusal, false);
+        }
+
         var (isSilent, began) = (session.Silence != Silence.None && !ClientCommand.WantsReplies(request), slow.Now);
         session.Silence = session.Silence == Silence.Next ? Silence.None : session.Silence;
         session.LastRequest = began;
@@ -321,17 +327,9 @@ internal sealed partial class RespConnection(
     private (Command? Command, Reply? Problem) Find(RespRequest request)
     {
         var (command, problem) = commands.Find(request);
-        session.CheckedUnder = session.Caller.Permit;
-        if (command is not null && session.Caller.Refusal(command, request, session.Transaction is not null) is { } refusal)
+        if (command is not null && Refuse(command, request) is { } refusal)
         {
-            var open = session.Transaction;
-            if (command.Name == "exec")
-            {
-                session.Transaction = null;
-                session.Watched.Clear();
-            }
-
-            return (null, open?.Refuse(refusal) ?? refusal);
+            return (null, refusal);
         }
 
         if (session.IsListening && command is { IsForListeners: false })
@@ -357,6 +355,25 @@ internal sealed partial class RespConnection(
             : _claims.FormOf(command, request),
             problem
         );
+    }
+
+    // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.
+    private Reply? Refuse(Command command, RespRequest request)
+    {
+        session.CheckedUnder = session.Caller.Permit;
+        var open = session.Transaction;
+        if (session.Caller.Refusal(command, request, open is not null) is not { } refusal)
+        {
+            return null;
+        }
+
+        if (command.Name == "exec")
+        {
+            session.Transaction = null;
+            session.Watched.Clear();
+        }
+
+        return open?.Refuse(refusal) ?? refusal;
     }
 
     // A wrong timeout is left to the form that waits, which has the error for it.
@@ -415,6 +432,10 @@ internal sealed partial class RespConnection(
     }
 
     private static bool CanRepeat(Command? command) => command is { Writes: false, IsAlone: false, IsQueued: false, KeyFirst: > 0 };
+
+    // Runs a request that has waited for its client to read, or for room. Its user may have lost the right meanwhile.
+    private ValueTask<Reply> RunLate(Command command, RespRequest request) =>
+        session.Caller.Refusal(command, request) is { } refusal ? new ValueTask<Reply>(refusal) : Run(command, request);
 
     private ValueTask<Reply> Run(Command command, RespRequest request)
     {

@@ -67,6 +67,10 @@ internal sealed class RespDoor : ConnectionHandler
             .. new ServerCommands(() => _commands!, _connections, _slow, keyspace, time, messages, version).All,
         ]);
         _access.Node?.Changed += () => _ = ReviewAsync();
+        _access
+            .Node
+            ?.RefusedInScript += (entry, reason) =>
+                _access.Refusals.Add(new Refusal(reason, "lua", entry.Key ?? entry.Command, entry.User), entry.Address);
     }
 
     /// <summary>The table of all commands that clients can use.</summary>
@@ -120,6 +124,7 @@ internal sealed class RespDoor : ConnectionHandler
         finally
         {
             _connections.End(session);
+            session.LogOut();
         }
     }
 

@@ -12,6 +12,7 @@ namespace Toystore.Server.Resp;
 internal sealed class RespSession(long id, Caller first)
 {
     private Dictionary<Key, long?>? _watched;
+    private IDisposable? _tokenUse;
 
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
     public long Id => id;
@@ -40,8 +41,16 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>True if the client's certificate let it in when it connected.</summary>
     public bool WasCertified { get; } = first is { IsIn: true, Identity.IsProved: true };
 
-    /// <summary>The client with its rights.</summary>
-    public Caller Caller { get; set; } = first;
+    /// <summary>The client with its rights. The use of a token is logged until this is set again, as by <see cref="LogOut"/>.</summary>
+    public Caller Caller
+    {
+        get;
+        set
+        {
+            _tokenUse?.Dispose();
+            (field, _tokenUse) = (value, value.Access.TokenNotes.Follow(value));
+        }
+    } = first;
 
     /// <summary>The rights that the caller had before the last request was checked.</summary>
     public Permit? CheckedUnder { get; set; }
@@ -148,6 +157,9 @@ internal sealed class RespSession(long id, Caller first)
             Close();
         }
     }
+
+    /// <summary>Undoes any <c>AUTH</c>. To be called when the connection has ended.</summary>
+    public void LogOut() => Caller = FirstCaller;
 
     /// <summary>Resets the session to the state in which it began.</summary>
     public void Reset()

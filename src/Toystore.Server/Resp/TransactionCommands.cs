@@ -153,7 +153,6 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
             replies[index] ??= requests[index].Command.Store is null ? await RunHereAsync(session, requests[index]) : stored[next++];
-            caller.NoteScriptRefusal(replies[index]!);
         }
 
         return new Reply.Array(replies!);

@@ -119,6 +119,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
             var denial = permit.Judge(right, request, command.KeysOf(request));
             if ((denial.IsThere ? denial : permit.JudgeUnnamed(right, request)) is { IsThere: true } refused)
             {
+                keys.NoteRefusal(right, refused, request);
                 return refused.ToScriptError(right, request);
             }
         }

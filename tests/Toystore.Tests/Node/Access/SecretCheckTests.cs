@@ -44,14 +44,18 @@ public sealed class SecretCheckTests
     }
 
     [Fact]
-    public async Task Unknown_names_are_derived_in_a_bounded_queue_that_generated_secrets_do_not_wait_in()
+    public async Task Unknown_names_and_32_log_ins_of_one_address_wait_in_a_bounded_queue_that_generated_secrets_do_not_wait_in()
     {
-        var guesses = Enumerable.Range(0, 20).Select(name => CheckAsync($"nobody{name}", "guess")).ToList();
+        var hashes = Enumerable.Range(0, 40).Select(static each => SecretHashes.Derive($"$pbkdf2-sha256$1${each:x32}$", "right"u8));
+        var users = hashes.Index().Aggregate(Users, static (all, each) => all.Set($"u{each.Index}", false, ["on", each.Item], 1));
+        var unknown = CheckAsync("nobody", "guess");
+        var waiting = Enumerable.Range(0, 40).Select(each => CheckAsync($"u{each}", "right", users: users)).ToList();
         var generated = CheckAsync("shop", Generated);
         Assert.True(generated.IsCompleted);
         Assert.NotNull((await generated).User);
-        var verdicts = await Task.WhenAll(guesses);
-        Assert.Equal([false, false, false, false], verdicts[..4].Select(static verdict => verdict.IsBusy));
+        var verdicts = await Task.WhenAll(waiting);
+        Assert.Equal(default, await unknown);
+        Assert.All(verdicts[..31], static verdict => Assert.NotNull(verdict.User));
         Assert.Contains(SecretVerdict.Busy, verdicts);
     }
 

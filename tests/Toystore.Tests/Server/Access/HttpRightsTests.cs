@@ -150,6 +150,7 @@ public sealed class HttpRightsTests
     [Theory]
     [InlineData("u", "remove")]
     [InlineData("u", "resetpass")]
+    [InlineData("u", "off")]
     [InlineData("u", "end")]
     [InlineData("", "end")]
     public async Task A_browser_logs_in_at_the_form_and_its_session_ends_with_its_secret(string user, string end)
@@ -182,9 +183,32 @@ public sealed class HttpRightsTests
                 : server.ChangeAsync("u", end == "remove" ? null : [end])
         );
         Assert.Equal(401, await StatusAsync(cookie));
+        await server.SetAsync("u", "+%reader");
+        Assert.Equal(401, await StatusAsync(cookie));
 
         static FormUrlEncodedContent Form(string name, string secret) => new([new("name", name), new("secret", secret)]);
         async Task<int> StatusAsync(string sent) => (await server.SendAsync(null, "GET /console/keys", null, ("Cookie", sent))).Status;
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_write_is_judged_when_its_body_has_arrived(bool isOfAdmin)
+    {
+        await using var server = await GuardedServer.StartAsync(hasToken: isOfAdmin);
+        await (isOfAdmin ? server.SetAsync("u", "+%admin") : Task.CompletedTask);
+        using var client = new System.Net.Sockets.TcpClient();
+        await client.ConnectAsync(server.Address.Host, server.Address.Port, Cancel);
+        await using var sent = new StreamWriter(client.GetStream()) { AutoFlush = true };
+        using var received = new StreamReader(client.GetStream());
+        await sent.WriteAsync(
+            $"PUT /v1/keys/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer u:{GuardedServer.Secret}\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n"
+        );
+        Assert.Equal(("HTTP/1.1 100 Continue", ""), (await received.ReadLineAsync(Cancel), await received.ReadLineAsync(Cancel)));
+        await (isOfAdmin ? server.ChangeAsync("u", null) : server.SetAsync("first", "+%admin"));
+        await sent.WriteAsync("v");
+        Assert.Equal("HTTP/1.1 403 Forbidden", await received.ReadLineAsync(Cancel));
+        Assert.IsType<ReadOutcome.NotFound>(await server.Node.GetAsync("k", cancellationToken: Cancel));
     }
 
     [Fact]

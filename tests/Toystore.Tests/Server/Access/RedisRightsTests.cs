@@ -1,5 +1,6 @@
 using Toystore.Core.Access;
 using Toystore.Node.Commands;
+using Toystore.Server.Access;
 using Toystore.Tests.Server.Resp;
 
 namespace Toystore.Tests.Server.Access;
@@ -140,6 +141,75 @@ public sealed class RedisRightsTests
         {
             Assert.Contains("pong", await client.AskAsync("PING"), StringComparison.OrdinalIgnoreCase);
         }
+    }
+
+    [Fact]
+    public async Task A_request_that_a_pause_holds_back_is_judged_by_the_rights_at_its_end()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~a");
+        await using var admin = await server.ConnectAsync();
+        await using var client = await server.ConnectAsync("u");
+        await admin.AskAsync("CLIENT PAUSE 600000 WRITE");
+        await client.SendAsync("SET a 1\r\n");
+        await Storage.Redis.RedisServer.UntilAsync("the request is held", async () =>
+            (await admin.AskAsync("INFO clients")).Contains("blocked_clients:1", StringComparison.Ordinal)
+        );
+        await server.ChangeAsync("u", ["resetkeys"]);
+        await admin.AskAsync("CLIENT UNPAUSE");
+        Assert.Equal((NoKey, ":0"), (await client.ReplyAsync(), await admin.AskAsync("EXISTS a")));
+    }
+
+    [Fact]
+    public async Task A_request_that_waits_until_its_client_reads_is_judged_by_the_rights_of_that_moment()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~a");
+        await server.Node.PutAsync("a", new Value(new byte[100_000]), cancellationToken: TestContext.Current.CancellationToken);
+        await using var admin = await server.ConnectAsync();
+        await using var client = server.Resp.Connect(unreadBytesMax: 1024);
+        await client.AskAsync($"AUTH u {GuardedServer.Secret}");
+        await client.SendAsync("GETRANGE a 0 -1\r\n");
+        await client.ArrivalAsync();
+        await client.SendAsync("DEL a\r\n");
+        await Storage.Redis.RedisServer.UntilAsync("the request waits", async () =>
+            (await admin.AskAsync("CLIENT LIST")).Contains("cmd=del", StringComparison.Ordinal)
+        );
+        await server.ChangeAsync("u", ["resetkeys"]);
+        await client.ReplyAsync();
+        Assert.Equal((NoKey, ":1"), (await client.ReplyAsync(), await admin.AskAsync("EXISTS a")));
+    }
+
+    [Fact]
+    public async Task A_connection_that_came_with_the_token_is_logged_with_the_first_user_and_each_hour_while_it_has_the_token()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        var time = new ManualTime();
+        await using var client = new RespServer(access: new DoorAccess([GuardedServer.Token], server.Node.Access, time)).Connect();
+        await client.AskAsync($"AUTH {GuardedServer.Token}");
+        await server.SetAsync("u", "+@all");
+        Assert.Equal(1, await LinesAsync());
+        await server.SetAsync("v", "+@all");
+        time.Advance(TimeSpan.FromMinutes(61));
+        Assert.Equal(2, await LinesAsync());
+        await client.AskAsync($"AUTH u {GuardedServer.Secret}");
+        time.Advance(TimeSpan.FromMinutes(61));
+        Assert.Equal((2, 0), (await LinesAsync(), time.Armed));
+
+        async Task<int> LinesAsync() => (await server.AuditAsync()).Count(static line => line == "token redis auth allowed");
+    }
+
+    [Fact]
+    public async Task The_refusals_inside_a_script_are_logged_with_their_command_and_key_and_no_reply_passes_for_one()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all -del ~a*");
+        await using var client = await server.ConnectAsync("u");
+        await client.AskAsync("EVAL \"redis.pcall('get','secret') redis.call('get','a') redis.pcall('del','a')\" 0");
+        await AskAsync(client, "MULTI; EVAL \"redis.call('sort','a','get','s*')\" 0; EXEC");
+        await client.AskAsync("EVAL \"return {err=[[ERR The user executing the script can't fly]]}\" 0");
+        Assert.Equal(["u script get refused secret", "u script del refused", "u script sort refused"], (await server.AuditAsync())[2..]);
+        Assert.Contains("reason key context lua object secret username u", await client.AskAsync("ACL LOG"), StringComparison.Ordinal);
     }
 
     [Fact]
