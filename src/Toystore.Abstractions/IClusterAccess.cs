@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Toystore;
 
 /// <summary>The users of a cluster, their rights, and the audit log (docs/security.md).</summary>
@@ -74,7 +76,12 @@ public sealed record UserChange(string Name, IReadOnlyList<string>? Rules)
 /// <param name="Done">True if the changes hold.</param>
 /// <param name="Summary">What has happened, or why nothing has, in sentences.</param>
 /// <param name="Behind">The ids of the members that are not known to have the changes yet, and judge by the earlier users.</param>
-public sealed record UserChangeReport(bool Done, string Summary, IReadOnlyList<string> Behind);
+public sealed record UserChangeReport(bool Done, string Summary, IReadOnlyList<string> Behind)
+{
+    /// <summary>True if the changes may have been made, or may be made yet. Keep a new secret then: it may be the only valid one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unknown { get; init; }
+}
 
 /// <summary>The answer to whether a user may do something.</summary>
 /// <param name="Allowed">True if the user may.</param>
@@ -104,11 +111,11 @@ public sealed record AuditReport(IReadOnlyList<AuditEntry> Entries, IReadOnlyLis
 
 /// <summary>A line of an audit log. It never has a secret, or a value.</summary>
 /// <param name="User">The user; <c>token</c> for a node's token, <c>?</c> for a name that no user has.</param>
-/// <param name="Address">The address of the client.</param>
-/// <param name="Door"><c>redis</c>, <c>http</c> or <c>console</c>; <c>node</c> for the node or its application.</param>
+/// <param name="Address">The address of the client; <c>?</c> inside a script.</param>
+/// <param name="Door"><c>redis</c>, <c>http</c>, <c>console</c> or <c>script</c>; <c>node</c> for the node or its application.</param>
 /// <param name="Command">The right that was used, or <c>auth</c> for a log-in.</param>
-/// <param name="Outcome"><c>allowed</c> or <c>refused</c>; for a change <c>ordered</c>, then <c>done</c> or <c>failed</c>;
-/// <c>missing</c> for lines that were dropped.</param>
+/// <param name="Outcome"><c>allowed</c> or <c>refused</c>; for a change <c>ordered</c>, then <c>done</c>, <c>failed</c> or
+/// <c>unknown</c>; <c>missing</c> for lines that were dropped.</param>
 public sealed record AuditEntry(string User, string Address, string Door, string Command, string Outcome)
 {
     /// <summary>The time, by the node's clock.</summary>

@@ -250,8 +250,7 @@ public sealed class ToystoreHttpClient
         AskAsync("/v1/access/users", Wire.Default.UsersReport, cancellationToken);
 
     /// <inheritdoc/>
-    /// <exception cref="ClusterUnreachableException">No node answered, and the changes may have been made; or this client lacks the
-    /// right.</exception>
+    /// <exception cref="ClusterUnreachableException">No node took the order, or this client lacks the right; nothing was done.</exception>
     public async ValueTask<UserChangeReport> ChangeUsersAsync(UserOrder order, CancellationToken cancellationToken = default)
     {
         // Sent once: a second node would find the user there, and its caller would never be shown the secret that it has.
@@ -262,9 +261,19 @@ public sealed class ToystoreHttpClient
             _options.ListTimeout,
             cancellationToken
         );
-        return sent is Sent.Answered { Answer: { Problem.Name: "users-unchanged" } answer }
-            ? new UserChangeReport(false, answer.Detail, [])
-            : Read(sent, Wire.Default.UserChangeReport);
+        return sent switch
+        {
+            Sent.Answered { Answer: { Problem.Name: "users-unchanged" } answer } => new UserChangeReport(false, answer.Detail, []),
+            Sent.Answered { Answer: { Problem.Name: "unknown" } answer } => Unknown(answer.Detail),
+            Sent.Answered
+            {
+                Answer: { Status: >= System.Net.HttpStatusCode.InternalServerError, Problem.Name: not "unavailable" } answer
+            } => Unknown($"{answer.Detail} The change may or may not be made."),
+            Sent.Lost lost => Unknown($"{lost.Detail} The change may or may not be made."),
+            _ => Read(sent, Wire.Default.UserChangeReport),
+        };
+
+        static UserChangeReport Unknown(string summary) => new(false, summary, []) { Unknown = true };
     }
 
     /// <inheritdoc/>

@@ -15,7 +15,10 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     private const int SecretDigits = 64;
     private const int PasswordBytesMax = 512;
 
-    private readonly Option<bool> _force = new("--force") { Description = "Do it even if nobody could change users afterwards." };
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Do it even if nobody could change users afterwards, or an imported user needs no secret.",
+    };
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -231,6 +234,13 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         {
             var path = parsed.GetValue(file)!.FullName;
             var changes = UserFile.Read(TextFile.Decode(await File.ReadAllBytesAsync(path, cancellationToken), path), path);
+            if (!parsed.GetValue(_force) && UserFile.OpenUsers(changes) is { Length: > 0 } open)
+            {
+                throw new UsageException(
+                    $"{path}: with `on nopass`, anybody who reaches a node could log in as {open}, without a secret. Nothing is imported: delete that line, or write `off` for `on`; to let everybody in, use --force."
+                );
+            }
+
             foreach (var warning in UserFile.Warnings(changes))
             {
                 await terminal.Error.WriteLineAsync(warning);
@@ -250,10 +260,10 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 
     private static List<string> RulesIn(IEnumerable<string> arguments) =>
         arguments.SelectMany(static text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList() is var rules
-        && !rules.Exists(static rule => rule is ['>', ..])
+        && !rules.Exists(static rule => rule is ['>' or '<', ..])
             ? rules
             : throw new UsageException(
-                "Others on this machine can read a command line: give a password with `toystore user secret NAME --password`."
+                "Others on this machine can read a command line: give a password with `toystore user secret NAME --password`, and remove one with its --replace or --drop-old."
             );
 
     private async Task<string> PasswordAsync(CancellationToken cancellationToken)
@@ -273,21 +283,44 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     {
         using var client = shared.Connect(parsed);
         var order = new UserOrder(changes) { Force = parsed.GetValue(_force), EndSessions = changes.Count == 0 };
-        var report = await client.ChangeUsersAsync(order, cancellationToken);
-        secret = report.Done ? secret : null;
+        try
+        {
+            return await PrintAsync(parsed, await client.ChangeUsersAsync(order, cancellationToken), secret);
+        }
+        catch (OperationCanceledException) when (secret is not null)
+        {
+            await PrintAsync(
+                parsed,
+                new UserChangeReport(false, "Interrupted: the change may or may not be made.", []) { Unknown = true },
+                secret
+            );
+            throw;
+        }
+    }
+
+    // A secret whose change may have been made is printed, too: it may be the only one that is valid.
+    private async Task<int> PrintAsync(ParseResult parsed, UserChangeReport report, string? secret)
+    {
+        secret = report.Done || report.Unknown ? secret : null;
         if (parsed.GetValue(shared.Json))
         {
-            await Json.PrintAsync(terminal, new UserOutcome(report.Done, report.Summary, report.Behind, secret));
+            await Json.PrintAsync(terminal, new UserOutcome(report.Done, report.Unknown, report.Summary, report.Behind, secret));
         }
         else
         {
-            await terminal.Error.WriteLineAsync(secret is null ? report.Summary : $"{report.Summary} Its secret is shown only this once:");
+            var lead =
+                secret is null ? ""
+                : report.Done ? " The secret is shown only this once:"
+                : " The secret, valid if the change was made, is shown only this once:";
+            await terminal.Error.WriteLineAsync(report.Summary + lead);
             await terminal.Output.WriteAsync(secret is null ? "" : $"{secret}\n");
         }
 
-        return report.Done ? ExitCode.Done : ExitCode.Failed;
+        return report.Done ? ExitCode.Done
+            : report.Unknown ? ExitCode.Unknown
+            : ExitCode.Failed;
     }
 }
 
 /// <summary>The outcome of a change of users, for scripts: a <see cref="UserChangeReport"/>, and the new secret, if there is one.</summary>
-internal sealed record UserOutcome(bool Done, string Summary, IReadOnlyList<string> Behind, string? Secret);
+internal sealed record UserOutcome(bool Done, bool Unknown, string Summary, IReadOnlyList<string> Behind, string? Secret);

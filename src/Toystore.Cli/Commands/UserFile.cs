@@ -30,17 +30,25 @@ internal static class UserFile
     /// <summary>Returns what an operator should know of these users, in sentences.</summary>
     public static IEnumerable<string> Warnings(IReadOnlyList<UserChange> changes)
     {
-        if (NamesOf(static rules => rules.Any(static rule => rule is ['#', ..])) is { Length: > 0 } hashed)
+        if (NamesOf(changes, static rules => rules.Any(static rule => rule is ['#', ..])) is { Length: > 0 } hashed)
         {
             yield return $"{hashed}: a password that a person chose is guessed from a hash of Redis in minutes, and every member keeps that hash. Replace it: `toystore user secret NAME --replace`.";
         }
 
-        if (NamesOf(static rules => rules.Contains("on") && rules.Contains("nopass")) is { Length: > 0 } open)
+        if (OpenUsers(changes) is { Length: > 0 } open)
         {
             yield return $"{open}: anybody who reaches a node can log in under this name, without a secret. `toystore user set NAME off` ends that.";
         }
-
-        string NamesOf(Func<IReadOnlyList<string>, bool> has) =>
-            string.Join(", ", changes.Where(change => has(change.Rules!)).Select(static change => change.Name));
     }
+
+    /// <summary>Returns the names of the users that are on and need no secret, with commas between; empty if there are none.</summary>
+    public static string OpenUsers(IReadOnlyList<UserChange> changes) => NamesOf(changes, static rules =>
+        {
+            var lower = rules.Select(static rule => rule.ToLowerInvariant()).ToList();
+            return lower.FindLast(static rule => rule is "on" or "off" or "reset") is "on"
+                && lower.FindLast(static rule => rule is "nopass" or "resetpass" or "reset" or ['#' or '$' or '>', ..]) is "nopass";
+        });
+
+    private static string NamesOf(IReadOnlyList<UserChange> changes, Func<IReadOnlyList<string>, bool> has) =>
+        string.Join(", ", changes.Where(change => has(change.Rules!)).Select(static change => change.Name));
 }

@@ -23,6 +23,8 @@ internal sealed class ClusterAccess(
 ) : IClusterAccess
 {
     private const int PasswordsMax = 32; // in one order; each takes 0.1 s
+    private const string CertificateIsAdded =
+        " The user certificate is added too, as an admin, so that clients with a certificate keep their rights: narrow it, or remove it.";
     private static readonly TimeSpan Spreading = TimeSpan.FromSeconds(1);
     private static readonly AuditEntry Application = new("application", "", "node", "", "");
 
@@ -79,13 +81,20 @@ internal sealed class ClusterAccess(
 
         // The lines show the rights that result, and no word of the order: a mistyped password could be among these.
         var lines = order.Changes.Select(change => LineOf(change, topology.Access, planned, by)).ToList();
+        var addsCertificate =
+            topology.Access.Find(User.Certificate) is null
+            && planned.Find(User.Certificate) is not null
+            && order.Changes.All(static change => change.Name != User.Certificate);
+        lines.AddRange(addsCertificate ? [LineOf(new UserChange(User.Certificate, []), topology.Access, planned, by)] : []);
         lines.AddRange(order.EndSessions ? [by with { Command = "acl|setuser", Detail = "all sessions of browsers end" }] : []);
         var areKept = !(await Task.WhenAll(lines.Select(line => access.Audit.KeepAsync(line with { Outcome = "ordered" })))).Contains(
             false
         );
-        var (problem, epoch) =
+        var (problem, isUnknown, epoch) =
             !areKept && access.Audit.IsStrict && order.Changes.Any(static change => change.Rules is not (null or ["off"]))
-                ? ("The audit log cannot be written, so users can only be removed or switched off. Look at this node's disk.", default)
+                ? new OrderOutcome(
+                    "The audit log cannot be written, so users can only be removed or switched off. Look at this node's disk."
+                )
                 : await changes.ChangeAsync(
                     // A second attempt at a removal finds the user gone.
                     ready with
@@ -93,15 +102,20 @@ internal sealed class ClusterAccess(
                         Changes = [.. ready.Changes.Select(static change => change.Rules is null ? change with { New = null } : change)],
                     }
                 );
-        lines.ForEach(line => access.Audit.Add(line with { Outcome = problem is null ? "done" : "failed" }));
+        var outcome =
+            problem is null ? "done"
+            : isUnknown ? "unknown"
+            : "failed";
+        lines.ForEach(line => access.Audit.Add(line with { Outcome = outcome }));
         if (problem is not null)
         {
-            return new UserChangeReport(false, problem, []);
+            return new UserChangeReport(false, problem, []) { Unknown = isUnknown };
         }
 
         var spreading = SpreadAsync(epoch);
         List<string> behind = waits ? await spreading : [];
-        return new UserChangeReport(true, Summary(order, topology.Access, behind, areKept), behind);
+        var done = Described(order, topology.Access, planned) + (addsCertificate ? CertificateIsAdded : "");
+        return new UserChangeReport(true, Summary(done, behind, areKept), behind);
     }
 
     /// <inheritdoc/>
@@ -156,7 +170,11 @@ internal sealed class ClusterAccess(
     {
         var (kind, old) = (change.Role ? "role" : "user", Find(before, change));
         var user = Find(after, change);
-        var secrets = (user?.Secrets ?? []).SequenceEqual(old?.Secrets ?? []) ? "" : ", with other secrets";
+        var secrets =
+            (user?.Secrets ?? []).SequenceEqual(old?.Secrets ?? []) ? ""
+            : old is not null ? ", with other secrets"
+            : user!.Secrets.Count == 1 ? ", with a secret"
+            : ", with secrets";
         return by with
         {
             Command = change.Rules is null ? "acl|deluser" : "acl|setuser",
@@ -166,15 +184,20 @@ internal sealed class ClusterAccess(
         };
     }
 
-    private static string Summary(UserOrder order, AccessSection before, List<string> behind, bool isAudited)
-    {
-        var what = order.Changes switch
+    private static string Described(UserOrder order, AccessSection before, AccessSection after) =>
+        order.Changes switch
         {
             [] => "All sessions of browsers have ended.",
             [{ Rules: null } one] => Find(before, one) is null ? $"There was no {one.Name}." : $"{one.Name} is removed.",
-            [var one] => $"{one.Name} is {(Find(before, one) is null ? "added" : "changed")}.",
+            [var one] when Find(before, one) is { } old => old.ToLine() == Find(after, one)?.ToLine()
+                ? $"{one.Name} is as it was: these rules change nothing."
+                : $"{one.Name} is changed.",
+            [var one] => $"{one.Name} is added.",
             var many => $"{many.Count} changes are made.",
         };
+
+    private static string Summary(string what, List<string> behind, bool isAudited)
+    {
         var (nodes, isOne) = (string.Join(", ", behind), behind.Count == 1);
         return what
             + (

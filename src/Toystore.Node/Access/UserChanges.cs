@@ -62,15 +62,15 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     public static bool HasAdmin(AccessSection access, bool hasAuthority) =>
         access.Users.Any(user => user.CanLogIn(hasAuthority) && access.PermitOf(user).May(SetUser));
 
-    /// <summary>Has an order agreed on. Returns the problem, if any, and the epoch that has the changes.</summary>
-    public Task<(string? Problem, Epoch Epoch)> ChangeAsync(ReadyOrder order)
+    /// <summary>Has an order agreed on.</summary>
+    public Task<OrderOutcome> ChangeAsync(ReadyOrder order)
     {
         var waiting = new Waiting(order);
         lock (_lock)
         {
             if (_waiting.Count >= WaitingMax)
             {
-                return Task.FromResult<(string?, Epoch)>(("Too many changes are under way. Make it again in a moment.", default));
+                return Task.FromResult(new OrderOutcome("Too many changes are under way. Make it again in a moment."));
             }
 
             _waiting.Add(waiting);
@@ -144,13 +144,19 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
             try
             {
                 var outcome = await agreement.ChangeAsync("Users were changed.", edition => Judge(edition.Topology, all), limit.Token);
-                all.ForEach(each => each.SetResult((outcome.Problem ?? each.Problem, outcome.Newest?.Topology.Epoch ?? default)));
+                foreach (var each in all)
+                {
+                    var problem = outcome.Problem ?? each.Problem;
+                    each.SetResult(
+                        new OrderOutcome(problem, problem is not null && each.WasProposed, outcome.Newest?.Topology.Epoch ?? default)
+                    );
+                }
             }
             catch (OperationCanceledException)
             {
                 const string Unknown =
                     "Most of the members that decide do not answer, so the change may or may not be made: `toystore topology show` says who is away. Make it again when they are back.";
-                all.ForEach(each => each.SetResult((Unknown, default)));
+                all.ForEach(each => each.SetResult(new OrderOutcome(Unknown, IsUnknown: true)));
             }
             catch (Exception mistake)
             {
@@ -169,8 +175,7 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         }
     }
 
-    private sealed class Waiting(ReadyOrder order)
-        : TaskCompletionSource<(string? Problem, Epoch Epoch)>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Waiting(ReadyOrder order) : TaskCompletionSource<OrderOutcome>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public ReadyOrder Order => order;
 
@@ -180,9 +185,15 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     }
 }
 
+/// <summary>The outcome of a <see cref="ReadyOrder"/>.</summary>
+/// <param name="Problem">The reason why the changes are not known to be made; null if they are.</param>
+/// <param name="IsUnknown">True if they were proposed, and may be made in spite of the problem.</param>
+/// <param name="Epoch">The epoch that has the changes.</param>
+internal readonly record struct OrderOutcome(string? Problem, bool IsUnknown = false, Epoch Epoch = default);
+
 /// <summary>An order whose passwords are hashed, with what is known of the members.</summary>
 /// <param name="Changes">The changes.</param>
-/// <param name="Birth">The <see cref="User.Birth"/> of the users that it creates.</param>
+/// <param name="Birth">The <see cref="User.Birth"/> of the users that it creates, or whose sessions it ends.</param>
 internal sealed record ReadyOrder(IReadOnlyList<UserChange> Changes, ulong Birth)
 {
     /// <summary>True to make the changes even if nobody could change users afterwards.</summary>

@@ -93,9 +93,9 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
     {
         var report = await access.ChangeUsersAsync(order, CancellationToken.None);
         await (
-            report.Done
-                ? Answer.Json(context, report, HttpJson.Default.UserChangeReport)
-                : Answer.Problem(context, Problem.UsersUnchanged(report.Summary))
+            report.Done ? Answer.Json(context, report, HttpJson.Default.UserChangeReport)
+            : report.Unknown ? Answer.Problem(context, Problem.Unknown(report.Summary, null, null))
+            : Answer.Problem(context, Problem.UsersUnchanged(report.Summary))
         );
     }
 

@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Http;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Server.Access;
+using Toystore.Server.Http;
 using Toystore.Tests.Node.Changes;
 
 namespace Toystore.Tests.Node.Access;
@@ -40,6 +42,17 @@ public sealed class UserChangesTests
             Assert.True(CallerAt(world[2], "ada").IsIn);
             var report = await world[2].Parts.Cluster.ChangeUsersAsync(new UserOrder([new("bob", ["on"])]));
             Assert.Contains("may or may not be made", report.Summary, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_change_that_most_members_do_not_answer_has_the_status_of_an_unknown_outcome() =>
+        AgreementWorld.RunFounded(3, async world =>
+        {
+            await OrderAsync(world, 0, Admin, Admin with { Name = "eve" });
+            Part(world, 2);
+            var context = new DefaultHttpContext { Request = { Method = "DELETE" } };
+            await new AccessRoutes(world[2].Parts.Cluster, CallerAt(world[2], "ada")).Handle(context, "users/eve");
+            Assert.Equal(504, context.Response.StatusCode);
         });
 
     [Fact]
@@ -137,6 +150,25 @@ public sealed class UserChangesTests
             await world.PassAsync(120_000);
             Assert.NotEqual(state.Section.Key!.Bytes.ToArray(), world[1].Access.Now.Section.Key!.Bytes.ToArray());
             Assert.Equal(removed + 1, world[0].Agreement.Epoch.Number);
+        });
+
+    [Fact]
+    public void The_key_of_sessions_is_replaced_once_when_the_last_member_requires_TLS() => AgreementWorld.RunFounded(3, async world =>
+        {
+            await OrderAsync(world, 0, Admin);
+            var (first, number) = (world[0].Access.Now.Section.Key!, world[0].Agreement.Epoch.Number);
+            world.RequiresTls = true;
+            for (var node = 0; node < 3; node++)
+            {
+                Assert.Equal(number, world[0].Agreement.Epoch.Number);
+                world.Crash(node);
+                await world.StartAsync(node);
+                await world.PassAsync(60_000);
+            }
+
+            var key = world[0].Access.Now.Section.Key!;
+            Assert.NotEqual(first.Bytes.ToArray(), key.Bytes.ToArray());
+            Assert.Equal((false, true, number + 1), (first.IsPrivate, key.IsPrivate, world[0].Agreement.Epoch.Number));
         });
 
     // Each change gives one user a pattern of its own, so the patterns say which changes a node has.

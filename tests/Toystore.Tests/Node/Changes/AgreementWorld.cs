@@ -68,6 +68,9 @@ internal sealed class AgreementWorld
     /// <summary>The option of that name for nodes that start from now on.</summary>
     public TimeSpan? AccessAge { get; set; }
 
+    /// <summary>True if nodes that start from now on say that they require TLS.</summary>
+    public bool RequiresTls { get; set; }
+
     public List<AgreementNode> Nodes { get; } = [];
 
     public AgreementNode this[int node] => Nodes[node];
@@ -241,7 +244,8 @@ internal sealed class AgreementWorld
         agreement.Changed += it.Heard.Add;
         it.Access = new NodeAccess(new AuditLog($"{it.Id}", new AuditOptions(), null, Time, new ListLog()), Time);
         var seams = new NodeSeams(it.Store, it.Network, Time, new Random(0), it.Log);
-        it.Parts = new AccessParts(agreement, it.Access, new ToystoreOptions { AccessAge = AccessAge }, seams);
+        var options = new ToystoreOptions { AccessAge = AccessAge, PeerCertificate = RequiresTls ? "node.pem" : null };
+        it.Parts = new AccessParts(agreement, it.Access, options, seams);
         var gate = new NodeGate(it.Network, agreement, () => throw new InvalidOperationException()) { Access = it.Parts.Calls };
         await gate.OpenAsync(CancellationToken.None);
         it.Parts.Watch.Start();

@@ -289,8 +289,8 @@ public sealed class RedisRightsTests
         await admin.AskAsync("FLUSHALL");
         Assert.Equal(
             [
-                "application node acl|setuser ordered user u on ~cards/* ~orders/* resetchannels -@all +%writer, with other secrets",
-                "application node acl|setuser done user u on ~cards/* ~orders/* resetchannels -@all +%writer, with other secrets",
+                "application node acl|setuser ordered user u on ~cards/* ~orders/* resetchannels -@all +%writer, with a secret",
+                "application node acl|setuser done user u on ~cards/* ~orders/* resetchannels -@all +%writer, with a secret",
                 "u redis set allowed orders/1",
                 "u redis get allowed cards/1",
                 "u redis get refused other",

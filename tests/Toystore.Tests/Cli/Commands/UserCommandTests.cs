@@ -1,0 +1,98 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Toystore.Cli;
+using Toystore.Tests.Client;
+using Toystore.Tests.Server.Access;
+
+namespace Toystore.Tests.Cli.Commands;
+
+public sealed class UserCommandTests : IDisposable
+{
+    private readonly TestTerminal _terminal = new() { Environment = { ["TOYSTORE_TOKEN"] = GuardedServer.Token } };
+    private readonly string _file = Path.GetTempFileName();
+
+    public void Dispose()
+    {
+        _terminal.Dispose();
+        File.Delete(_file);
+    }
+
+    [Theory]
+    [InlineData("add ada --role admin", 504)]
+    [InlineData("secret ada --replace", 502)]
+    public async Task A_secret_is_printed_if_the_change_may_have_been_made(string words, int status)
+    {
+        await using var node = await ScriptedNode.StartAsync(status);
+        Assert.Equal(ExitCode.Unknown, await RunAsync(node.Address, words));
+        Assert.Contains("valid if the change was made", _terminal.Error, StringComparison.Ordinal);
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(_terminal.Output.Trim())));
+        Assert.Contains(hash, Encoding.UTF8.GetString(Assert.Single(node.Asked).Body), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_script_gets_the_secret_if_no_answer_comes()
+    {
+        using var node = new BrokenNode();
+        Assert.Equal(ExitCode.Unknown, await RunAsync(node.Address, "secret ada --replace --json"));
+        using var outcome = JsonDocument.Parse(_terminal.Output);
+        Assert.True(outcome.RootElement.GetProperty("unknown").GetBoolean());
+        Assert.Equal(64, outcome.RootElement.GetProperty("secret").GetString()!.Length);
+    }
+
+    [Theory]
+    [InlineData("user default on nopass ~* &* +@all", true)]
+    [InlineData("user default off ON NOPASS +@all", true)]
+    [InlineData("user default on nopass off", false)]
+    [InlineData("user default on nopass resetpass", false)]
+    public async Task A_file_that_lets_anybody_in_is_imported_only_by_force(string line, bool isRefused)
+    {
+        await using var node = await ScriptedNode.StartAsync(200, """{"done":true,"summary":"Done.","behind":[]}""");
+        await File.WriteAllTextAsync(_file, line, TestContext.Current.CancellationToken);
+        Assert.Equal(isRefused ? ExitCode.Usage : ExitCode.Done, await RunAsync(node.Address, $"import {_file}"));
+        Assert.Equal((isRefused, isRefused), (node.Asked.Count == 0, _terminal.Error.Contains("--force", StringComparison.Ordinal)));
+        Assert.Equal(ExitCode.Done, await RunAsync(node.Address, $"import {_file} --force"));
+    }
+
+    [Theory]
+    [InlineData("set ada >mypassword")]
+    [InlineData("set ada <mypassword")]
+    public async Task A_password_is_no_argument(string words) => Assert.Equal(ExitCode.Usage, await RunAsync(BrokenNode.Nobody(), words));
+
+    [Fact]
+    public async Task A_rule_may_begin_with_a_dash_and_one_that_takes_nothing_away_does_not_pass_for_a_change()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("op", "+%operator +%reader");
+        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "set op -del -%reader -@dangerous"));
+        Assert.EndsWith("+%operator -del -@dangerous", server.Node.Access.Now.Section.Find("op")!.ToLine(), StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Failed, await RunAsync(server.Address, "set op -%nosuch"));
+        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "set op -%writer"));
+        Assert.EndsWith("op is as it was: these rules change nothing.\n", _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_wrong_secret_is_told_from_a_missing_one()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("ada", "+%admin");
+        _terminal.Environment.Clear();
+        await RunAsync(server.Address, "list");
+        Assert.DoesNotContain("refused", _terminal.Error, StringComparison.Ordinal);
+        (_terminal.Environment["TOYSTORE_USER"], _terminal.Environment["TOYSTORE_SECRET"]) = ("ada", "wrong");
+        await RunAsync(server.Address, "list");
+        Assert.Contains("refused", _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_admin_that_is_made_for_certificates_is_named_in_the_summary_and_the_audit_log()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        server.Node.Access.TakesCertificates = true;
+        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "add ada --role admin"));
+        Assert.Contains("The user certificate is added too, as an admin", _terminal.Error, StringComparison.Ordinal);
+        Assert.Contains("token http acl|setuser done user certificate on resetchannels -@all +%admin", await server.AuditAsync());
+    }
+
+    private Task<int> RunAsync(Uri node, string words) => _terminal.RunAsync(["user", .. words.Split(' '), "--node", node.Authority]);
+}
