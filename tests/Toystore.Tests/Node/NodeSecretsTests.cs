@@ -95,6 +95,24 @@ public sealed class NodeSecretsTests : IDisposable
         Assert.IsType<ReadOutcome.Found>(await again.GetAsync("key", null, Cancel));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_hashes_of_users_and_the_key_of_sessions_are_in_a_file_only_without_a_disk_key(bool hasKey)
+    {
+        var hash = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
+        byte[][] secrets;
+        await using (var node = await StartAsync(options => options.DiskKey = hasKey ? _files["disk.key"] : null))
+        {
+            Assert.True((await node.ChangeUsersAsync(new([new("ada", ["on", $"#{hash}", "+%admin"])]), Cancel)).Done);
+            Assert.True((await node.ChangeUsersAsync(new([new("bob", ["on"])]), Cancel)).Done);
+            secrets = [System.Text.Encoding.ASCII.GetBytes(hash), node.Access.Now.Section.Key!.Bytes.ToArray()];
+        }
+
+        var files = Directory.EnumerateFiles(_files["data"], "*", SearchOption.AllDirectories).Select(File.ReadAllBytes).ToList();
+        Assert.All(secrets, secret => Assert.Equal(!hasKey, files.Exists(file => file.AsSpan().IndexOf(secret) >= 0)));
+    }
+
     private async Task<byte[]> AcceptorAsync()
     {
         await using var store = RocksDbStore.Open(new RocksDbStoreOptions { Directory = _files["data"] }, TimeProvider.System);
