@@ -8,8 +8,8 @@ using Toystore.Client;
 namespace Toystore.Cli;
 
 /// <summary>
-/// The credentials that the verbs show to nodes, and the authority whose certificates they trust. Tokens and secrets are read from the environment
-/// alone, because every user of the machine can read a command line.
+/// The credentials that the verbs show to nodes, and the authority whose certificates they trust. Tokens and secrets are read from the
+/// environment alone, because every user of the machine can read a command line.
 /// </summary>
 internal sealed class ClientAccess(Func<string, string?> environment)
 {

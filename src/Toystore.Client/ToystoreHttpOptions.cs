@@ -76,7 +76,9 @@ public sealed record ToystoreHttpOptions
                 : value;
     }
 
-    /// <summary>The name of the user to log in as, with <see cref="Secret"/> or <see cref="CurrentSecret"/>; null to use the token, or none.</summary>
+    /// <summary>
+    /// The name of the user to log in as, with <see cref="Secret"/> or <see cref="CurrentSecret"/>; null to use the token, or none.
+    /// </summary>
     public string? User { get; init; }
 
     /// <summary>The secret of <see cref="User"/>, sent with every request. Not part of <see cref="ToString"/>.</summary>

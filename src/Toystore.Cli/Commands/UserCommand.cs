@@ -7,8 +7,8 @@ using Toystore.Cli.Serve;
 namespace Toystore.Cli.Commands;
 
 /// <summary>
-/// <c>toystore user</c>: lists, adds, changes and removes users and roles. Secrets are made here, and only their hashes are sent. A password
-/// comes from standard input, never as an argument, where other users of the machine would see it.
+/// <c>toystore user</c>: lists, adds, changes and removes users and roles. Secrets are made here, and only their hashes are sent. A
+/// password comes from standard input, never as an argument, where other users of the machine would see it.
 /// </summary>
 internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 {

@@ -1,6 +1,8 @@
 namespace Toystore.Cli.Commands;
 
-/// <summary>Files of users: a line <c>user NAME RULE ...</c> or <c>role NAME RULE ...</c> for each, as Redis keeps them in its <c>aclfile</c>.</summary>
+/// <summary>
+/// Files of users: a line <c>user NAME RULE ...</c> or <c>role NAME RULE ...</c> for each, as Redis keeps them in its <c>aclfile</c>.
+/// </summary>
 internal static class UserFile
 {
     /// <summary>Returns the changes that replace the roles and users in a text, roles first.</summary>

@@ -6,10 +6,10 @@ namespace Toystore.Core.Placement;
 
 /// <summary>
 /// Encodes and decodes the topology: in version 2 for a cluster at level 1, so that older releases can still read it; in version 3, which
-/// has the level, for any other; in version 4 if it has users. The encoding is canonical: a document has exactly one, and what was decoded encodes to the same bytes
-/// again. Nearly all of it is owners: some 50 KB for N = 3 and up to 256 members, 100 KB for more (docs/protocols/topology.md has the sizes
-/// while slots move). Fixed integers are little-endian; <c>v</c> is a number of seven bits a byte; <c>text</c> is a length byte and ASCII;
-/// an absent endpoint has an empty host and no port; <c>runs</c> are numbers that repeat
+/// has the level, for any other; in version 4 if it has users. The encoding is canonical: a document has exactly one, and what was decoded
+/// encodes to the same bytes again. Nearly all of it is owners: some 50 KB for N = 3 and up to 256 members, 100 KB for more
+/// (docs/protocols/topology.md has the sizes while slots move). Fixed integers are little-endian; <c>v</c> is a number of seven bits a
+/// byte; <c>text</c> is a length byte and ASCII; an absent endpoint has an empty host and no port; <c>runs</c> are numbers that repeat
 /// (<see cref="TopologyParts.Runs(ByteWriter, ReadOnlySpan{uint})"/>).
 /// <code>
 /// 1           version

@@ -15,7 +15,9 @@ public sealed class AuditOptions
     /// <summary>True to log a hash in the place of each key. False by default.</summary>
     public bool HashesKeys { get; set; }
 
-    /// <summary>True to refuse requests whose lines cannot be kept. False by default: they go ahead, and missing lines are counted.</summary>
+    /// <summary>
+    /// True to refuse requests whose lines cannot be kept. False by default: they go ahead, and missing lines are counted.
+    /// </summary>
     public bool Strict { get; set; }
 
     /// <summary>

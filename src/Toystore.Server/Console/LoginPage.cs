@@ -50,7 +50,9 @@ internal static class LoginPage
         context.Response.Headers.Location = context.Request.PathBase.Add(context.Request.Path) + context.Request.QueryString;
     }
 
-    /// <summary>Shows the form, with the reason why it is shown again, if any. <paramref name="isKnown"/>: true if the visitor is a user.</summary>
+    /// <summary>
+    /// Shows the form, with the reason why it is shown again, if any. <paramref name="isKnown"/>: true if the visitor is a user.
+    /// </summary>
     public static ValueTask ShowAsync(HttpContext context, string? problem = null, string name = "", bool isKnown = false)
     {
         var response = context.Response;

@@ -9,7 +9,9 @@ using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>The <c>ACL</c> command, as Redis 7.0 has it. Users belong to the cluster, so a change holds at all members, and for good.</summary>
+/// <summary>
+/// The <c>ACL</c> command, as Redis 7.0 has it. Users belong to the cluster, so a change holds at all members, and for good.
+/// </summary>
 /// <param name="access">The access control.</param>
 /// <param name="node">The node; null if the door stands in front of another store, which has no users.</param>
 /// <param name="commands">Returns the table of commands.</param>

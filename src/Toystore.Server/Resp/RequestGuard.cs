@@ -69,7 +69,9 @@ internal static class RequestGuard
         return isKept ? null : Unlogged;
     }
 
-    /// <summary>Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.</summary>
+    /// <summary>
+    /// Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.
+    /// </summary>
     public static string? UserOfScripts(this Caller caller) => caller.Permit is { IsUnrestricted: true } ? null : caller.Name;
 
     private static Denial DenialOf(Permit permit, Command command, Words request)

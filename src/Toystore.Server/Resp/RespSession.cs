@@ -35,7 +35,9 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The number of copies that a write needs; null for the cluster's setting.</summary>
     public int? W { get; set; }
 
-    /// <summary>The caller before any <c>AUTH</c>, and after a <c>RESET</c>: that of the client's certificate, or one without a name.</summary>
+    /// <summary>
+    /// The caller before any <c>AUTH</c>, and after a <c>RESET</c>: that of the client's certificate, or one without a name.
+    /// </summary>
     public Caller FirstCaller { get; } = first;
 
     /// <summary>True if the client's certificate let it in when it connected.</summary>
@@ -142,8 +144,8 @@ internal sealed class RespSession(long id, Caller first)
     }
 
     /// <summary>
-    /// Closes the connection if its user is gone, or may not go on listening or waiting as it does. A client that has never logged in stays,
-    /// so that it can. Safe to call from any thread.
+    /// Closes the connection if its user is gone, or may not go on listening or waiting as it does. A client that has never logged in
+    /// stays, so that it can. Safe to call from any thread.
     /// </summary>
     public void CloseIfForbidden()
     {

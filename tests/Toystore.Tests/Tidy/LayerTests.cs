@@ -25,6 +25,7 @@ public sealed class LayerTests
         "Collections",
         "Healing",
         "Changes",
+        "Access",
         "Operators",
     ];
 

@@ -7,7 +7,8 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Asks whom a node lets in, and for the newest <paramref name="Entries"/> of its audit log. Answered by <see cref="PeerReply.Access"/>.
+    /// Asks whom a node lets in, and for the newest <paramref name="Entries"/> of its audit log. Answered by
+    /// <see cref="PeerReply.Access"/>.
     /// </summary>
     /// <param name="Entries">The largest number of entries; 0 for none.</param>
     /// <param name="Last">The age of the oldest wanted entry.</param>
@@ -35,7 +36,7 @@ internal abstract partial record PeerRequest
 /// <content>The reply about access.</content>
 internal abstract partial record PeerReply
 {
-    /// <summary>Whom a node lets in, and entries of its audit log.</summary>
+    /// <summary>The ways in which a node lets clients in, and entries of its audit log.</summary>
     public sealed record Access(AccessStanding Node) : PeerReply
     {
         internal override FrameType Type => FrameType.TellAccess;
@@ -58,7 +59,7 @@ internal abstract partial record PeerReply
     }
 }
 
-/// <summary>Whom a node lets in, and entries of its audit log.</summary>
+/// <summary>The ways in which a node lets clients in, and entries of its audit log.</summary>
 /// <param name="Lineage">The lineage of the topology whose users it judges by.</param>
 /// <param name="Number">The number of that topology.</param>
 /// <param name="TakesToken">True if it has a token.</param>
