@@ -187,9 +187,12 @@ public sealed partial class UserTests : RealProcessTests
 
         T Pick<T>(params T[] among) => among[random.Next(among.Length)];
 
-        // A word too many or too few makes a subcommand and XREAD invalid, which DRYRUN does not notice.
+        // A word too many or too few makes a subcommand, XREAD, BITFIELD and a number of keys invalid, which DRYRUN does not notice.
         string[] Request(string pattern) =>
             pattern.StartsWith("XREAD", StringComparison.Ordinal)
+            || pattern.StartsWith("BITFIELD", StringComparison.Ordinal)
+            || pattern.Contains(" 1 k", StringComparison.Ordinal)
+            || pattern.Contains(" 2 k", StringComparison.Ordinal)
             || rights.Any(right => right.StartsWith($"{pattern.Split(' ')[0]}|", StringComparison.OrdinalIgnoreCase))
                 ? [.. pattern.Split(' ').Select(word => kinds.TryGetValue(word, out var values) ? Pick(values) : word)]
                 : RedisComparison.Draw(random, pattern, kinds);

@@ -61,6 +61,7 @@ internal sealed record Selector
             ['%', 'r', '~', ..] => WithKeys(rule[3..], KeyUse.Read),
             ['%', 'w', '~', ..] => WithKeys(rule[3..], KeyUse.Write),
             ['%', 'r', 'w', '~', ..] or ['%', 'w', 'r', '~', ..] => WithKeys(rule[4..], KeyUse.Both),
+            ['%', ..] when Keys is [(Everything, KeyUse.Both)] => WithKeys(rule, KeyUse.Both), // Redis names this mistake first
             ['&', ..] => WithChannels(rule[1..]),
             ['+', '%', _, ..] => WithCommands(rule),
             ['-', '%', _, ..] => this with { Commands = Commands.Remove($"+{rule[1..]}") },
