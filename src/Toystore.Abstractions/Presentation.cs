@@ -51,6 +51,28 @@ internal static class Presentation
     }
 
     /// <summary>
+    /// Returns the versions of a plain key from the first visible one on, with null for each that is deleted or has expired: these hide
+    /// the earlier ones from readers for whom the last write wins.
+    /// </summary>
+    public static Value?[] Versions(Container container, UnixTime now)
+    {
+        var (siblings, versions) = (container.Siblings.ToArray(), new List<Value?>());
+        for (var index = 0; index < siblings.Length; index++)
+        {
+            if (Shows(siblings, index, now))
+            {
+                versions.Add(ValueOf(siblings[index]));
+            }
+            else if (!siblings[index].IsVisible(now) && versions is [.., not null])
+            {
+                versions.Add(null);
+            }
+        }
+
+        return [.. versions];
+    }
+
+    /// <summary>
     /// Returns the head by which a key shows a collection, which counts as one value without bytes; null if it shows none. A string that
     /// was written later hides it, a concurrent delete does not.
     /// </summary>

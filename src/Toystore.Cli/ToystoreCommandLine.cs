@@ -75,6 +75,8 @@ internal static class ToystoreCommandLine
                     KeysCommand.Create(shared, terminal),
                     UserCommand.Create(shared, terminal),
                     AuditCommand.Create(shared, terminal),
+                    BackupCommand.Create(shared, terminal),
+                    RestoreCommand.Create(shared, terminal),
                     TopologyCommand.Create(shared, terminal),
                     ClusterCommand.Create(shared, terminal),
                     ImportCommand.Create(shared, terminal),
@@ -117,7 +119,12 @@ internal static class ToystoreCommandLine
                     await terminal.Error.WriteLineAsync(e.Message);
                     return ExitCode.Usage;
                 }
-                catch (ClusterUnreachableException e)
+                catch (Backup.NotFoundException e)
+                {
+                    await terminal.Error.WriteLineAsync(e.Message);
+                    return ExitCode.NotFound;
+                }
+                catch (IOException e) when (e is ClusterUnreachableException or BackupException { IsTransient: true })
                 {
                     await terminal.Error.WriteLineAsync(e.Message);
                     return ExitCode.Unavailable;

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Backup;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
@@ -52,7 +53,9 @@ internal sealed class NodeEngine : IAsyncDisposable
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
         Store = _requests.Observed(new CollectionStore(_requests.Router, _collections.Commands), _basis.Self);
-        _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, Membership);
+        var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
+        Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _collections.Commands);
+        _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, slots, Membership);
     }
 
     /// <summary>The applications' interface to the cluster.</summary>
@@ -60,6 +63,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>Runs Redis commands on collections, transactions and scripts.</summary>
     public CommandRouter Commands => _collections.Commands;
+
+    /// <summary>The cluster as backups read it and restores write it.</summary>
+    public IClusterBackup Backup { get; }
 
     /// <summary>The store of this node's records.</summary>
     public IStore Records => _requests.Coordination.Store;

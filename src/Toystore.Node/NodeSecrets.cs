@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
@@ -11,7 +12,8 @@ namespace Toystore.Node;
 /// <param name="Tls">The use of TLS between the nodes; null for none.</param>
 /// <param name="DiskKey">The key under which secrets are stored; null for none.</param>
 /// <param name="OldDiskKey">A key under which they may have been stored; null for none.</param>
-internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldDiskKey)
+/// <param name="BackupKey">The key of the node's own backups.</param>
+internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldDiskKey, BackupKey BackupKey)
 {
     /// <summary>Reads the files.</summary>
     /// <exception cref="SettingsException">A file cannot be used.</exception>
@@ -19,7 +21,8 @@ internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldD
         new(
             options.PeerTlsInUse is { } mode ? ReadTls(options, mode, setup, time, loggers.CreateLogger<WatchedCertificate>()) : null,
             ReadKey(options.DiskKey, "DiskKey (--disk-key)"),
-            ReadKey(options.OldDiskKey, "OldDiskKey (--old-disk-key)")
+            ReadKey(options.OldDiskKey, "OldDiskKey (--old-disk-key)"),
+            ReadBackupKey(options.Backup.Key)
         );
 
     /// <summary>Returns the store that the node is to use. Disposes of <paramref name="store"/> if the node cannot start with it.</summary>
@@ -90,6 +93,18 @@ internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldD
         catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
         {
             throw Refusal($"{option} cannot be used: {problem.Message} `openssl rand -base64 32` makes a new key.");
+        }
+    }
+
+    private static BackupKey ReadBackupKey(string? path)
+    {
+        try
+        {
+            return BackupKey.Read(path);
+        }
+        catch (BackupException problem)
+        {
+            throw Refusal(problem.Message);
         }
     }
 

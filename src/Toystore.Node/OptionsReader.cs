@@ -3,6 +3,7 @@ using Toystore.Core.Agreement;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
+using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
 
 namespace Toystore.Node;
@@ -65,6 +66,17 @@ internal static class OptionsReader
         if (!AuditOptions.IsData(options.Audit.Data))
         {
             found.Add($"Audit.Data must be prefixes like read=cards/,write=orders/; it is \"{options.Audit.Data}\".");
+        }
+
+        CheckLengthOrNever(found, "Backup.Every", options.Backup.Every);
+        if (KeepRule.Read(options.Backup.Keep ?? "") is null)
+        {
+            found.Add($"Backup.Keep is no rule: {KeepRule.Form}.");
+        }
+
+        if (options.Backup is { Place: null, To: { } to } && to.Contains("://", StringComparison.Ordinal))
+        {
+            found.Add("Backup.To must be the path of a directory. For any other place, set Backup.Place to an IBackupPlace.");
         }
 
         CheckRange(found, nameof(options.HintBytesPerSecond), options.HintBytesPerSecond, 64 << 10, 4L << 30);

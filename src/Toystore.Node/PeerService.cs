@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
@@ -32,6 +33,7 @@ internal sealed partial class PeerService(
     HealingParts healing,
     OperatorParts operators,
     Publisher publisher,
+    LocalSlots slots,
     MembershipLoop? membership
 ) : IPeerHandler
 {
@@ -160,6 +162,9 @@ internal sealed partial class PeerService(
             PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintRoom.Ask(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
+                : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
+            PeerRequest.ScanSlots scan => call.Epoch == snapshot.Epoch
+                ? slots.AnswerAsync(snapshot, scan, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
             _ => throw new InvalidOperationException($"unknown request {call.Request.GetType().Name}"),
         };

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
+using Toystore.Node.Backup;
 using Toystore.Node.Changes;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
@@ -81,6 +82,11 @@ public sealed class ToystoreNode
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
         var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
         Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
+        Backup = new BackupParts(
+            () => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null,
+            () => Problem ?? "The node is starting.",
+            time
+        );
     }
 
     /// <inheritdoc/>
@@ -144,6 +150,9 @@ public sealed class ToystoreNode
 
     /// <summary>The users that this node's doors judge by, and its audit log.</summary>
     internal NodeAccess Access { get; }
+
+    /// <summary>The cluster for backups and restores, and this node's own backups.</summary>
+    internal BackupParts Backup { get; }
 
     /// <summary>The operators' interface to users, for doors that say who orders a change.</summary>
     internal ClusterAccess Users => Node.Access!.Cluster;
@@ -261,7 +270,9 @@ public sealed class ToystoreNode
         {
             await node.StartAsync(cancellationToken);
             (_store, _node, _meter, _standstill) = (store, node, meter, new Standstill(_time, _options.Timeout));
-            var saying = SayAsync(node);
+            var saying = SayAsync(node, () =>
+                Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
+            );
             await Task.WhenAny(saying, Task.Delay(FoundingTimeout, _time, cancellationToken));
             if (saying.IsCompleted)
             {
@@ -309,7 +320,7 @@ public sealed class ToystoreNode
             ];
 
     // A node that founds its cluster may come up long after the host.
-    private async Task SayAsync(NodeLifetime node)
+    private async Task SayAsync(NodeLifetime node, Action whenUp)
     {
         try
         {
@@ -324,6 +335,7 @@ public sealed class ToystoreNode
                     StorePlace,
                     snapshot.Topology
                 );
+                whenUp();
             }
         }
         catch (OperationCanceledException)
@@ -354,6 +366,7 @@ public sealed class ToystoreNode
         if (Interlocked.Exchange(ref _node, null) is { } node)
         {
             _standstill?.Dispose();
+            await Backup.StopAsync();
             await node.DisposeAsync();
             await Access.Audit.FlushAsync();
             _meter?.Dispose();

@@ -1,4 +1,5 @@
 using Toystore.Node.Access;
+using Toystore.Node.Backup;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
@@ -202,6 +203,9 @@ public sealed class ToystoreOptions
 
     /// <summary>The options of the audit log.</summary>
     public AuditOptions Audit { get; set; } = new();
+
+    /// <summary>The options of the backups that this node makes by itself; none by default.</summary>
+    public BackupOptions Backup { get; set; } = new();
 
     /// <summary>
     /// The speed at which a node reads everything on its disk to verify it, in bytes per second: 64 KiB to 4 GiB, or 0 for not at all;

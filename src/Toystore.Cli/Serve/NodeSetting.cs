@@ -1,6 +1,8 @@
 using System.Globalization;
+using Toystore.Cli.Backup;
 using Toystore.Node;
 using Toystore.Node.Access;
+using Toystore.Node.Backup;
 
 namespace Toystore.Cli.Serve;
 
@@ -86,7 +88,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             "RULES",
             "Keys whose use goes to the audit log, by prefix: read=cards/,write=cards/. [default: none]",
             ": it is like read=cards/,write=orders/.",
-            (options, text) => AuditOptions.IsData(options.Audit.Data = text)
+            (options, text) => AuditOptions.IsData(options.Audit.Data = text == "none" ? "" : text)
         ),
         OneOf("audit-keys", "How the audit log shows keys. [default: plain]", ["plain", "hash"], (options, choice) =>
             options.Audit.HashesKeys = choice == 1
@@ -130,6 +132,25 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         ),
         OfFile("old-disk-key", "The disk key of its last start, to change or remove that key. [default: none]", (options, path) =>
             options.OldDiskKey = path
+        ),
+        new(
+            "backup-to",
+            "PLACE",
+            "Where the nodes back up to: a directory that they share, or s3://BUCKET/PATH. [default: none]",
+            $": it is {Places.Forms}.",
+            (options, text) => text == "none" || (options.Backup.Place = Places.Of(text)) is not null
+        ),
+        Length(
+            "backup-every",
+            "The time between two backups to that place; 0: on request only. [default: 1h]",
+            mayBeNever: true,
+            (options, length) => options.Backup.Every = length
+        ),
+        new("backup-keep", "RULE", $"The backups that stay there. [default: {KeepRule.Usual}]", $": {KeepRule.Form}.", (options, text) =>
+            KeepRule.Read(options.Backup.Keep = text) is not null
+        ),
+        OfFile("backup-key", "The key that they are encrypted with: Base64 of 32 bytes. [default: none]", (options, path) =>
+            options.Backup.Key = path
         ),
     ];
 

@@ -21,7 +21,7 @@ internal static class Rights
         admin dangerous slow: cluster|slaves config|get config|resetstat config|rewrite config|set debug failover latency|doctor
         admin dangerous slow: latency|graph latency|histogram latency|history latency|latest latency|reset module|list module|load
         admin dangerous slow: module|loadex module|unload monitor psync replconf replicaof save shutdown slaveof slowlog|get slowlog|len
-        admin dangerous slow: slowlog|reset sync toy|audit toy|cluster toy|secrets
+        admin dangerous slow: slowlog|reset sync toy|audit toy|backup toy|cluster toy|restore toy|secrets
         bitmap fast read: bitfield_ro getbit
         bitmap read slow: bitcount bitpos
         bitmap slow write: bitfield bitop setbit

@@ -85,8 +85,8 @@ internal sealed class CollectionStore(IToystore values, ICommandRunner commands)
             ? new ElementWriteOutcome.Invalid(problem)
             : OutcomeOf(await RunAsync(ElementCommands.ToRemove(key, names), cancellationToken));
 
-    // An error that is not known to leave nothing behind counts as unknown.
-    private static ElementWriteOutcome OutcomeOf(Reply reply) =>
+    /// <summary>Returns the outcome of a write of elements. An error that is not known to leave nothing behind counts as unknown.</summary>
+    public static ElementWriteOutcome OutcomeOf(Reply reply) =>
         reply switch
         {
             Reply.Integer(var changed) => new ElementWriteOutcome.Done((int)changed),

@@ -13,20 +13,35 @@ internal static class ElementCommands
 {
     private const int FirstAdded = 5;
 
+    private enum Adding
+    {
+        Overwrites,
+        Replaces,
+        Fills,
+        Continues,
+    }
+
     public static IEnumerable<StoreCommand> All =>
-        ((StoreCommand[])[Reads("toy.elements", 6, Read), Merges("toy.add", -7, Add), Merges("toy.remove", -3, Remove)]).Select(command =>
-            command with
-            {
-                Users = CommandUsers.Nodes,
-            }
-        );
+        (
+            (StoreCommand[])
+                [
+                    Reads("toy.elements", 6, Read),
+                    Reads("toy.whole", 6, Read) with
+                    {
+                        IsStep = static _ => true,
+                    },
+                    Merges("toy.add", -7, Add),
+                    Merges("toy.remove", -3, Remove),
+                ]
+        ).Select(command => command with { Users = CommandUsers.Nodes });
 
     /// <summary>
-    /// Returns the request <c>toy.elements key limit raw by-name name-or-cursor</c>, whose reply <see cref="PageOf"/> reads.
+    /// Returns the request <c>toy.elements key limit raw by-name name-or-cursor</c>, whose reply <see cref="PageOf"/> reads. A strict one fails
+    /// unless a strict quorum of owners says that the collection is whole.
     /// </summary>
-    public static Words ToRead(Key key, ElementReadOptions options) =>
+    public static Words ToRead(Key key, ElementReadOptions options, bool isStrict = false) =>
         Words.Of(
-            "toy.elements",
+            isStrict ? "toy.whole" : "toy.elements",
             key,
             options.Limit,
             options.IsRaw ? 1 : 0,
@@ -35,14 +50,35 @@ internal static class ElementCommands
         );
 
     /// <summary>
-    /// Returns the request <c>toy.add key type replaces expiry (name value)...</c>, whose reply is the number of new elements.
+    /// Returns the request <c>toy.add key type way expiry (name value)...</c>, whose reply is the number of new elements.
     /// </summary>
     public static Words ToAdd(Key key, CollectionType type, IReadOnlyList<CollectionElement> elements, ElementWriteOptions options) =>
+        ToAdd(key, type, elements, options, options.Replaces ? Adding.Replaces : Adding.Overwrites);
+
+    /// <summary>
+    /// Returns a request like <see cref="ToAdd(Key, CollectionType, IReadOnlyList{CollectionElement}, ElementWriteOptions)"/> that leaves
+    /// the elements and the expiry that are there. Unless it <paramref name="creates"/> the collection, the reply is -1 if there is none.
+    /// </summary>
+    public static Words ToRestore(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions options,
+        bool creates
+    ) => ToAdd(key, type, elements, options, creates ? Adding.Fills : Adding.Continues);
+
+    private static Words ToAdd(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions options,
+        Adding way
+    ) =>
         Words.Of([
             "toy.add",
             key,
             (int)type,
-            options.Replaces ? 1 : 0,
+            (int)way,
             options.ExpiresAt is { } at ? Math.Max(0, at.ToUnixTimeMilliseconds()) : -1,
             .. elements.SelectMany(element =>
                 (object[])
@@ -104,24 +140,32 @@ internal static class ElementCommands
 
     private static Reply Add(Keyspace keys, Words request)
     {
-        var (key, type, replaces) = (request.Key(1), KeyType.Hash + (byte)request.Integer(2), request.Integer(3) == 1);
-        if (!replaces && Find(keys, key) is { } other && other.Type != type)
+        var (key, type, way) = (request.Key(1), KeyType.Hash + (byte)request.Integer(2), (Adding)request.Integer(3));
+        var found = way == Adding.Replaces ? null : Find(keys, key);
+        if (found is not null && found.Type != type)
         {
-            throw WrongType(TypeOf(other.Type));
+            throw WrongType(TypeOf(found.Type));
         }
 
-        var (collection, added) = (replaces ? keys.Create(key, type) : keys.FindOrCreate(key, type), 0);
+        if (found is null && way == Adding.Continues)
+        {
+            return Reply.Of(-1);
+        }
+
+        var keeps = found is not null && way >= Adding.Fills;
+        var (collection, added) = (way == Adding.Replaces ? keys.Create(key, type) : keys.FindOrCreate(key, type), 0);
         for (var index = FirstAdded; index + 1 < request.Count; index += 2)
         {
             var name =
                 type == KeyType.List && request[index].IsEmpty
                     ? ListPosition.AtEnd(keys, collection, isLeft: false)
                     : StoredName(collection, request.Word(index));
-            added += collection.Put(name, request.Word(index + 1)) ? 1 : 0;
+            added += !(keeps && collection.Find(name) is not null) && collection.Put(name, request.Word(index + 1)) ? 1 : 0;
         }
 
         return
-            request.Integer(4) is >= 0 and var expiry
+            !keeps
+            && request.Integer(4) is >= 0 and var expiry
             && keys.Run(NodeCommands.ToExpire(key, new Update.Expire(DateTimeOffset.FromUnixTimeMilliseconds(expiry))))
                 is Reply.Error problem
             ? throw new CommandException(problem)

@@ -57,6 +57,9 @@ internal sealed partial class Replica(
     /// <summary>The reading of this node's clock. No floor is above it.</summary>
     public HybridTime Clock => Mint.Reading;
 
+    /// <summary>Returns a reading of the clock that is later than all before, and is never given out again.</summary>
+    public HybridTime NextReading() => Mint.MintAbove(default, Mint.Now).Time;
+
     /// <summary>
     /// Advances the clock past a mark that another member has told, however far ahead that is: the clocks of all members had passed it.
     /// </summary>

@@ -219,7 +219,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
     private bool IsInDoubt => parts.IsInDoubt();
 
-    private static string? Problem(Key key) =>
+    /// <summary>Returns why a key cannot be used; null if it can.</summary>
+    public static string? Problem(Key key) =>
         key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
         : ElementKeys.Has(key.Span) ? ElementKeys.Reserved
         : null;
@@ -232,7 +233,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             ? null
             : $"A timeout is 1 ms to {TimeoutMax.TotalSeconds:0} s.";
 
-    private static string? Problem(Value? value) =>
+    /// <summary>Returns why the metadata of a value cannot be stored; null if they can.</summary>
+    public static string? Problem(Value? value) =>
         value?.ContentType is { } type && System.Text.Encoding.UTF8.GetByteCount(type) > Sibling.ContentTypeBytesMax
             ? $"A content type has at most {Sibling.ContentTypeBytesMax} bytes."
         : value?.ContentEncoding is { } encoding

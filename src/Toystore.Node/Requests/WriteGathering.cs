@@ -102,7 +102,11 @@ internal sealed partial class WriteGathering : Gathering
     }
 
     /// <summary>Merges the container into this node's own copy. For the parameters see <see cref="Send"/>.</summary>
-    public void MergeHere(int owner, bool completes = false, ulong stamp = 0) => _following = MergeHereAsync(owner, completes, stamp);
+    public void MergeHere(int owner, bool completes = false, ulong stamp = 0) =>
+        _following = MergeHereAsync(owner, completes, new Arrival(IsForeign: false, default, stamp));
+
+    /// <summary>Merges a new write that was made outside this node's copy, which checks it as any other owner does.</summary>
+    public void StoreHere(int owner) => _following = MergeHereAsync(owner, false, new Arrival(IsForeign: true, _request.Newest, 0));
 
     /// <summary>Tracks the write to the hint that this node, which does not own the key, keeps in the place of an owner.</summary>
     public void FollowInPlaceOf(int owner, ValueTask<StoreWrite> storing)
@@ -237,14 +241,17 @@ internal sealed partial class WriteGathering : Gathering
         Signal();
     }
 
-    private async Task MergeHereAsync(int owner, bool completes, ulong stamp)
+    private async Task MergeHereAsync(int owner, bool completes, Arrival arrival)
     {
         var local = await _parts.Replica.MergeAsync(
             _request.Key,
             _request.Container,
             _request.Durability,
             completes,
-            new Arrival(IsForeign: false, default, stamp) { Since = _cluster.Topology.SinceOf(_slot) }
+            arrival with
+            {
+                Since = _cluster.Topology.SinceOf(_slot),
+            }
         );
         var written = await local.Stored;
         lock (_lock)

@@ -33,6 +33,10 @@ internal sealed class Visitor(IServiceProvider services)
     /// <summary>The operators' interfaces. A call that is not allowed throws.</summary>
     public GuardedCluster Cluster => new(ClusterServices.Of(services), Caller);
 
+    /// <summary>The backups of this node; null if the visitor may not see them.</summary>
+    public GuardedBackup? Backup =>
+        May(GuardedBackup.BackUp) && ClusterServices.Of(services).Node is { } node ? new(node.Backup, Caller) : null;
+
     /// <summary>True if the page of users has anything to show.</summary>
     public bool SeesUsers => Caller.Access.Node is not null && May(GuardedCluster.ListUsers);
 

@@ -128,6 +128,11 @@ internal sealed class HttpDoor(
             return new CollectionRoutes(StoreOf(caller, context), options, rooms).Handle(context, target, path[12..]);
         }
 
+        if (path.StartsWith("backup", StringComparison.Ordinal) && cluster.Node is { } node)
+        {
+            return new BackupRoutes(new GuardedBackup(node.Backup, caller)).HandleAsync(context, path[6..].ToString());
+        }
+
         var guarded = new GuardedCluster(cluster, caller);
         return path.StartsWith("cluster/", StringComparison.Ordinal)
                 ? ClusterRoutesOf(guarded, caller, context).Handle(context, target, path[8..])

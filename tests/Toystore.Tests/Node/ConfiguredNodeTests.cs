@@ -74,7 +74,10 @@ public sealed class ConfiguredNodeTests
         "Toystore:Members:0:Pear is no setting. Did you mean Toystore:Members:0:Peer?"
     )]
     [InlineData("""{ "Cashe": { "Prefix": "x" } }""", "Toystore:Cashe is no setting. Did you mean Toystore:Cache?")]
-    [InlineData("""{ "Colour": "red" }""", "Toystore:Colour is no setting. There are Access, BlockCacheBytes, Cache, ClockSkewMax, ")]
+    [InlineData(
+        """{ "Colour": "red" }""",
+        "Toystore:Colour is no setting. There are Access, AccessAge, Audit, Backup, BlockCacheBytes, Cache, ClockSkewMax, "
+    )]
     [InlineData(
         """{ "RemoveAfter": "24:00:00" }""",
         "Toystore:RemoveAfter must be a length of time like 00:00:05 for five seconds, or 1.00:00:00 for a day; it is \"24:00:00\"."

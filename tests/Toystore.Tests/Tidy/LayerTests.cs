@@ -24,6 +24,7 @@ public sealed class LayerTests
         "Requests",
         "Collections",
         "Healing",
+        "Backup",
         "Changes",
         "Access",
         "Operators",

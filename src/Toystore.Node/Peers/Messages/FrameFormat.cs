@@ -60,7 +60,7 @@ internal static class FrameFormat
     /// <summary>The first version that has collections (<see cref="ClusterLevel.OfCollections"/>).</summary>
     public const ushort VersionOfCollections = 7;
 
-    /// <summary>The first version that has users (<see cref="ClusterLevel.OfAccess"/>).</summary>
+    /// <summary>The first version that has users and backups (<see cref="ClusterLevel.OfAccess"/>).</summary>
     public const ushort VersionOfAccess = 8;
 
     /// <summary>
@@ -192,6 +192,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.AskAccess"/>.</summary>
     AskAccess = 29,
 
+    /// <summary><see cref="PeerRequest.ScanSlots"/>.</summary>
+    ScanSlots = 30,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -281,6 +284,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Access"/>.</summary>
     TellAccess = 93,
+
+    /// <summary><see cref="PeerReply.Slots"/>.</summary>
+    Slots = 94,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

@@ -37,7 +37,8 @@ internal static class MessageTable
         new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
         new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),
         new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true },
-        new(FrameType.AskAccess, PeerRequest.AskAccess.Parse)
+        new(FrameType.AskAccess, PeerRequest.AskAccess.Parse),
+        new(FrameType.ScanSlots, PeerRequest.ScanSlots.Parse) { KeepsBytes = true }
     );
 
     private static readonly Row<PeerReply>?[] Replies = ByType<PeerReply>(
@@ -70,7 +71,8 @@ internal static class MessageTable
         new(FrameType.Published, PeerReply.Published.Parse),
         new(FrameType.Channels, PeerReply.Channels.Parse),
         new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true },
-        new(FrameType.TellAccess, PeerReply.Access.Parse)
+        new(FrameType.TellAccess, PeerReply.Access.Parse),
+        new(FrameType.Slots, PeerReply.Slots.Parse) { KeepsBytes = true }
     );
 
     /// <summary>Returns how requests of this type are read; null for a type that this release does not know.</summary>

@@ -1,0 +1,48 @@
+using Spectre.Console;
+using Toystore.Core.Placement;
+
+namespace Toystore.Cli.Backup;
+
+/// <summary>Shows the progress of a backup, a restore or a check: as a bar on a terminal, otherwise as a line every ten seconds.</summary>
+internal static class BackupProgressBar
+{
+    private static readonly TimeSpan BetweenPictures = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan BetweenLines = TimeSpan.FromSeconds(10);
+
+    /// <summary>Awaits work, and shows how far it is.</summary>
+    public static async Task ShowAsync(Terminal terminal, string doing, Task work, Func<BackupProgress> look)
+    {
+        if (!terminal.Interactive)
+        {
+            while (await Task.WhenAny(work, Task.Delay(BetweenLines, TimeProvider.System)) != work)
+            {
+                await terminal.Error.WriteLineAsync($"{100 * look().Slots / Slot.Count} % {Text()}");
+            }
+        }
+        else
+        {
+            await terminal
+                .Progress.Progress()
+                .AutoClear(true)
+                .Columns(
+                    new SpinnerColumn(),
+                    new ProgressBarColumn(),
+                    new PercentageColumn(),
+                    new RemainingTimeColumn(),
+                    new TaskDescriptionColumn()
+                )
+                .StartAsync(async context =>
+                {
+                    for (var bar = context.AddTask(doing, maxValue: Slot.Count); !work.IsCompleted; )
+                    {
+                        (bar.Value, bar.Description) = (look().Slots, Text());
+                        await Task.WhenAny(work, Task.Delay(BetweenPictures, TimeProvider.System));
+                    }
+                });
+        }
+
+        await work;
+
+        string Text() => $"{doing}: {Sizes.Count(look().Keys)} keys, {Sizes.Bytes(look().Bytes)}";
+    }
+}

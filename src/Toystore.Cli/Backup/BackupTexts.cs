@@ -1,0 +1,69 @@
+using System.Globalization;
+using Toystore.Node.Backup;
+
+namespace Toystore.Cli.Backup;
+
+/// <summary>The sentences about backups and restores.</summary>
+internal static class BackupTexts
+{
+    private const int RangesMax = 12;
+
+    /// <summary>Returns a time in UTC.</summary>
+    public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns the state of a backup in a few words.</summary>
+    public static string State(BackupSummary backup) =>
+        (backup.IncompleteSlots == 0 ? "complete" : $"INCOMPLETE in {Sizes.Count(backup.IncompleteSlots)} slots")
+        + (backup.Prefix.Length == 0 ? "" : $", only '{backup.Prefix}'")
+        + (backup.Key is null ? "" : $", key {backup.Key}");
+
+    /// <summary>Returns the sentence about a backup that was made.</summary>
+    public static string Made(BackupSummary backup, string place) =>
+        $"Backup {backup.Id}: {Sizes.Count(backup.Keys)} keys, {State(backup)}. It has added {Sizes.Bytes(backup.BytesWritten)} to {place} in {Sizes.Time(Math.Max(0, (backup.Ended - backup.Begun).TotalSeconds))}.";
+
+    /// <summary>Returns a sentence for each reason why slots may lack writes.</summary>
+    public static IEnumerable<string> Doubts(BackupManifest backup) =>
+        backup
+            .Doubts.GroupBy(static doubt => (doubt.Reason, IsOld: doubt.AsOf is not null))
+            .Select(static doubts =>
+                $"Slots {Ranges(doubts.Select(static doubt => doubt.Slot))} {(doubts.Min(static doubt => doubt.AsOf) is { } old ? $"are those of {Time(old)}" : "may lack writes")}: {doubts.Key.Reason}."
+            );
+
+    /// <summary>Returns ascending slots as ranges, of which many are cut short.</summary>
+    public static string Ranges(IEnumerable<int> slots)
+    {
+        var ranges = slots.Index().GroupBy(static each => each.Item - each.Index, static each => each.Item).ToList();
+        var shown = ranges
+            .Take(RangesMax)
+            .Select(static range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}-{range.Last()}");
+        return string.Join(", ", shown)
+            + (ranges.Skip(RangesMax).Sum(static range => range.Count()) is > 0 and var more ? $" and {Sizes.Count(more)} more" : "");
+    }
+
+    /// <summary>Returns a line for each outcome of a restore, with examples for all in a dry run, and otherwise for those that need a look.</summary>
+    public static IEnumerable<string> Outcomes(RestoreState state, bool isDryRun) =>
+        state
+            .Counts.OrderBy(static count => count.Key)
+            .Select(count =>
+            {
+                var examples = isDryRun || count.Key is Restored.Newer or Restored.Refused ? state.Examples[count.Key] : [];
+                var lines = examples.Select(static key =>
+                    $"\n{"", 14}{string.Concat(key.Select(static letter => char.IsControl(letter) ? '?' : letter))}"
+                );
+                return $"{Sizes.Count(count.Value), 11} {Outcome(count.Key, isDryRun ? "would be" : "were")}{string.Concat(lines)}";
+            });
+
+    private static string Outcome(Restored outcome, string were) =>
+        outcome switch
+        {
+            Restored.Added => $"{were} brought back",
+            Restored.Replaced => $"{were} replaced by what the backup has",
+            Restored.Beside => $"{were} given the old value beside the present one",
+            Restored.Deleted => $"{were} deleted, since the backup does not have them",
+            Restored.Same => "are as in the backup already",
+            Restored.Kept => "have a value, which stays (--replace takes that of the backup)",
+            Restored.Newer => "were written after the restore had begun, and stay as they are",
+            Restored.Expired => "have expired (--expired 1h lets them live for an hour)",
+            _ => $"{were} NOT restored",
+        };
+}

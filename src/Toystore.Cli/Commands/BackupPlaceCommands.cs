@@ -1,0 +1,245 @@
+using System.CommandLine;
+using System.Globalization;
+using Spectre.Console;
+using Toystore.Cli.Backup;
+using Toystore.Node.Backup;
+
+namespace Toystore.Cli.Commands;
+
+/// <summary><c>toystore backup list</c>, <c>verify</c>, <c>prune</c> and <c>remove</c>: the commands that need a place and no cluster.</summary>
+internal static class BackupPlaceCommands
+{
+    public static Command List(SharedOptions shared, Terminal terminal)
+    {
+        var arguments = new PlaceArguments(terminal);
+        var command = new Command("list", "Show the backups at a place. Exit code 1 if a manifest is damaged.")
+        {
+            arguments.Place,
+            arguments.Cluster,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var (clusters, problems) = (new List<ClusterBackups>(), new List<string>());
+            foreach (var archive in await arguments.ArchivesAsync(parsed, cancellationToken))
+            {
+                var backups = await archive.ReadableAsync(await archive.BackupsAsync(cancellationToken), problems.Add, cancellationToken);
+                var runs = await archive.RunsAsync(cancellationToken);
+                clusters.Add(
+                    new(archive.Cluster, backups.ConvertAll(static backup => backup.Summary), runs.ConvertAll(static run => run.Id))
+                );
+            }
+
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, clusters);
+            }
+            else
+            {
+                clusters.ForEach(cluster => Print(terminal, cluster));
+            }
+
+            return await ReportAsync(terminal, problems);
+        });
+        return command;
+    }
+
+    public static Command Verify(SharedOptions shared, Terminal terminal)
+    {
+        var arguments = new PlaceArguments(terminal);
+        var sample = new Option<string?>("--sample")
+        {
+            Description = "Read only this share of the backup, like 1%; look whether the rest is there.",
+            HelpName = "PERCENT",
+        };
+        var rehearse = new Option<bool>("--rehearse")
+        {
+            Description = "Also restore it into a cluster of one, in a temporary directory (TMPDIR) of this machine.",
+        };
+        var command = new Command(
+            "verify",
+            "Read a backup, and check every byte. Exit code 1 if it is damaged, 4 if slots may lack writes."
+        )
+        {
+            arguments.Place,
+            arguments.At,
+            arguments.Key,
+            arguments.Cluster,
+            sample,
+            rehearse,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var rows = SampleOf(parsed.GetValue(sample) ?? "100");
+            var archive = await arguments.ArchiveAsync(parsed, cancellationToken);
+            var backup = await arguments.BackupAsync(parsed, archive, null, cancellationToken);
+            var check = new BackupCheck(archive, backup);
+            await BackupProgressBar.ShowAsync(terminal, "Verifying", check.RunAsync(rows.Contains, cancellationToken), () =>
+                check.Progress
+            );
+            var (problems, restored) = (check.Problems.ToList(), default(RestoreState));
+            if (parsed.GetValue(rehearse) && problems.Count == 0)
+            {
+                (restored, problems) = await Rehearsal.RunAsync(terminal, archive, backup, cancellationToken);
+            }
+
+            string[] lines =
+            [
+                check.Problems.Count == 0
+                    ? $"Backup {backup.Id} is undamaged, and {BackupTexts.State(backup.Summary)}: {Sizes.Count(check.Progress.Keys)} of its {Sizes.Count(backup.Summary.Keys)} keys were read, {Sizes.Bytes(check.Progress.Bytes)}."
+                    : $"Backup {backup.Id} is DAMAGED in slots {BackupTexts.Ranges(check.DamagedSlots)}. Make a new one, which stores them anew; `restore --skip-damaged` restores the rest.",
+                .. BackupTexts.Doubts(backup),
+                .. restored is null ? [] : BackupTexts.Outcomes(restored, isDryRun: false).Prepend("Rehearsed in a cluster of one:"),
+            ];
+            await (
+                parsed.GetValue(shared.Json)
+                    ? Json.PrintAsync(
+                        terminal,
+                        new
+                        {
+                            Backup = backup.Summary,
+                            KeysRead = check.Progress.Keys,
+                            BytesRead = check.Progress.Bytes,
+                            problems,
+                            check.DamagedSlots,
+                            Rehearsed = restored?.Counts,
+                        }
+                    )
+                    : terminal.Output.WriteLineAsync(string.Join('\n', lines))
+            );
+            return await ReportAsync(terminal, problems) is var code && code == ExitCode.Done && backup.Doubts.Any()
+                ? ExitCode.Unavailable
+                : code;
+        });
+        return command;
+    }
+
+    public static Command Prune(SharedOptions shared, Terminal terminal)
+    {
+        var arguments = new PlaceArguments(terminal);
+        var keep = new Option<string>("--keep")
+        {
+            Description = $"The backups that stay, like {KeepRule.Usual}. The newest always does.",
+            HelpName = "RULE",
+            Required = true,
+        };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would go." };
+        var command = new Command("prune", "Remove old backups, and the files that none has needed for two days.")
+        {
+            arguments.Place,
+            keep,
+            dryRun,
+            arguments.Cluster,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var rule = KeepRule.Read(parsed.GetRequiredValue(keep)) ?? throw new UsageException($"--keep is no rule: {KeepRule.Form}.");
+            var (archive, now, isDryRun) = (
+                await arguments.ArchiveAsync(parsed, cancellationToken),
+                TimeProvider.System.GetUtcNow(),
+                parsed.GetValue(dryRun)
+            );
+            var gone = (await Retention.ApplyAsync(archive, rule, now, isDryRun, cancellationToken)).ConvertAll(static backup => backup.Id);
+            var (freed, waiting) = isDryRun ? default : await Retention.SweepAsync(archive, now, TimeSpan.Zero, cancellationToken);
+            var text =
+                string.Concat(gone.Select(id => $"{id} {(isDryRun ? "would be" : "is")} removed.\n"))
+                + (
+                    isDryRun
+                        ? $"{gone.Count} would go."
+                        : $"{Sizes.Bytes(freed)} are freed; {Sizes.Bytes(waiting)} more will be by a prune in two days."
+                );
+            await (
+                parsed.GetValue(shared.Json)
+                    ? Json.PrintAsync(
+                        terminal,
+                        new
+                        {
+                            Removed = gone,
+                            BytesFreed = freed,
+                            BytesWaiting = waiting,
+                        }
+                    )
+                    : terminal.Output.WriteLineAsync(text)
+            );
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    public static Command Remove(Terminal terminal)
+    {
+        var arguments = new PlaceArguments(terminal);
+        var id = new Argument<string>("ID") { Description = "A backup, or an unfinished one." };
+        var command = new Command(
+            "remove",
+            "Remove one backup, or give up an unfinished one. The others stay whole; `prune` frees the space."
+        )
+        {
+            arguments.Place,
+            id,
+            arguments.Cluster,
+        };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            var (archive, name) = (await arguments.ArchiveAsync(parsed, cancellationToken), parsed.GetRequiredValue(id));
+            if (
+                !(await archive.BackupsAsync(cancellationToken)).Contains(name)
+                && !(await archive.RunsAsync(cancellationToken)).Exists(run => run.Id == name)
+            )
+            {
+                throw new NotFoundException($"{archive} has no backup {name}. `toystore backup list` shows the ids.");
+            }
+
+            await archive.RemoveRunAsync(name, cancellationToken);
+            await archive.DeleteAsync(Archive.BackupFile(name), cancellationToken);
+            await terminal.Error.WriteLineAsync($"{name} is removed.");
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static HashSet<int> SampleOf(string text)
+    {
+        var rows = Enumerable.Range(0, BackupManifest.RowCount).ToArray();
+        Seeds.NewRandom().Shuffle(rows);
+        return
+            double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
+            && percent is > 0 and <= 100
+            ? [.. rows.Take((int)Math.Ceiling(percent * rows.Length / 100))]
+            : throw new UsageException($"--sample is a share above 0 and up to 100, like 1%; it is {text}.");
+    }
+
+    private static void Print(Terminal terminal, ClusterBackups cluster)
+    {
+        var table = new Table().NoBorder().AddColumns("backup ", "begun ", "keys ", "added ", "state");
+        foreach (var backup in cluster.Backups)
+        {
+            string[] cells =
+            [
+                backup.Id,
+                BackupTexts.Time(backup.Begun),
+                Sizes.Count(backup.Keys),
+                Sizes.Bytes(backup.BytesWritten),
+                BackupTexts.State(backup),
+            ];
+            table.AddRow([.. cells.Select(static cell => Markup.Escape($"{cell} "))]);
+        }
+
+        cluster.Unfinished.ForEach(id =>
+            table.AddRow(Markup.Escape(id), "", "", "", "unfinished: `backup --resume` goes on, `backup remove` gives it up")
+        );
+        terminal.Tables.WriteLine($"Cluster {cluster.Cluster}");
+        terminal.Tables.Write(table);
+    }
+
+    private static async Task<int> ReportAsync(Terminal terminal, List<string> problems)
+    {
+        foreach (var problem in problems)
+        {
+            await terminal.Error.WriteLineAsync(problem);
+        }
+
+        return problems.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+    }
+
+    private sealed record ClusterBackups(string Cluster, List<BackupSummary> Backups, List<string> Unfinished);
+}

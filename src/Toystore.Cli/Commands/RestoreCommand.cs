@@ -1,0 +1,245 @@
+using System.CommandLine;
+using Toystore.Cli.Backup;
+using Toystore.Client;
+using Toystore.Node.Backup;
+
+namespace Toystore.Cli.Commands;
+
+/// <summary><c>toystore restore PLACE</c>: writes the keys of a backup into a cluster that runs.</summary>
+internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
+{
+    private readonly PlaceArguments _arguments = new(terminal);
+    private readonly Dictionary<RestoreMode, Option<bool>> _modes = new()
+    {
+        [RestoreMode.Missing] = new("--missing") { Description = "Keys that have a value stay as they are. This is the default." },
+        [RestoreMode.Replace] = new("--replace") { Description = "Keys that have a value become as they were." },
+        [RestoreMode.Exact] = new("--exact") { Description = "As --replace, and keys that have come since the backup are deleted." },
+        [RestoreMode.Beside] = new("--beside")
+        {
+            Description = "Keys that have a value get the old one beside it, for the application to resolve.",
+        },
+    };
+
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin with this text." };
+    private readonly Option<string?> _to = new("--to")
+    {
+        Description = "Give the keys this prefix in the place of --prefix.",
+        HelpName = "PREFIX",
+    };
+    private readonly Option<Duration?> _expired = Durations.Option(
+        "--expired",
+        "Let values that have expired live for this long. [default: leave them out]"
+    );
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "Write nothing: count what would happen, with ten keys as examples.",
+    };
+    private readonly Option<bool> _resume = new("--resume")
+    {
+        Description = "Go on with the last unfinished restore into this cluster, as it was ordered.",
+    };
+    private readonly Option<bool> _skipDamaged = new("--skip-damaged")
+    {
+        Description = "Restore what is left of a damaged backup, and name the slots that are not.",
+    };
+    private readonly Option<Duration?> _retryFor = BackupCommand.RetryFor();
+
+    public static Command Create(SharedOptions shared, Terminal terminal) => new RestoreCommand(shared, terminal).Create();
+
+    private Command Create()
+    {
+        var command = new Command(
+            "restore",
+            "Write the keys of a backup into a cluster of any size, while it runs. Exit code 4 if the backup may lack writes."
+        )
+        {
+            _arguments.Place,
+        };
+        foreach (
+            var option in (Option[])
+                [
+                    .. _modes.Values,
+                    _prefix,
+                    _to,
+                    _arguments.At,
+                    _expired,
+                    _dryRun,
+                    _resume,
+                    _skipDamaged,
+                    _arguments.Key,
+                    _arguments.Cluster,
+                    _retryFor,
+                ]
+        )
+        {
+            command.Add(option);
+        }
+
+        command.Does(terminal, RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var (mode, isDryRun) = (ModeOf(parsed), parsed.GetValue(_dryRun));
+        var archive = await _arguments.ArchiveAsync(parsed, cancellationToken);
+        using var client = new BackupClient(shared.ClientOptions(parsed));
+        var target = await client.BackupStateAsync(cancellationToken);
+        var state = parsed.GetValue(_resume) ? await UnfinishedAsync(parsed, mode, archive, target, cancellationToken) : null;
+        var backup = await (
+            state is null
+                ? _arguments.BackupAsync(parsed, archive, parsed.GetValue(_prefix), cancellationToken)
+                : archive.BackupAsync(state.Order.Backup, cancellationToken)
+        );
+        state ??= RestoreRun.Begin(target, OrderOf(parsed, mode, backup));
+        await terminal.Error.WriteLineAsync(
+            $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Sizes.Count(backup.Summary.Keys)} keys, {BackupTexts.State(backup.Summary)}."
+        );
+        await CheckAsync(parsed, archive, backup, target, cancellationToken);
+        var run = new RestoreRun(new PatientCluster(client, parsed.GetValue(_retryFor)!.Value, TimeProvider.System), archive, backup, state)
+        {
+            IsDryRun = isDryRun,
+            SkipsDamage = parsed.GetValue(_skipDamaged),
+        };
+        try
+        {
+            await BackupProgressBar.ShowAsync(terminal, isDryRun ? "Comparing" : "Restoring", run.RunAsync(cancellationToken), () =>
+                run.Progress
+            );
+        }
+        catch (Exception problem) when (!isDryRun && run.HasBegun)
+        {
+            var more = problem is BackupException { IsDamage: true } ? " --skip-damaged" : "";
+            await terminal.Error.WriteLineAsync(
+                $"The restore is NOT finished: it has dealt with {Sizes.Count(state.Counts.Values.Sum())} keys, up to slot {state.Slot}. "
+                    + (
+                        run.StateProblem is { } reason
+                            ? $"It cannot be resumed: {reason} Begin it again with --replace."
+                            : $"The same command with --resume{more} goes on."
+                    )
+            );
+            throw;
+        }
+
+        return await ReportAsync(state, backup, isDryRun, parsed.GetValue(shared.Json));
+    }
+
+    private RestoreMode? ModeOf(ParseResult parsed) =>
+        _modes.Where(mode => parsed.GetValue(mode.Value)).ToList() switch
+        {
+            [] => null,
+            [{ Key: RestoreMode.Exact }] when parsed.GetValue(_to) is not null => throw new UsageException(
+                "--exact cannot be combined with --to: use --replace."
+            ),
+            [var only] => only.Key,
+            _ => throw new UsageException("Choose one of --missing, --replace, --exact and --beside."),
+        };
+
+    private RestoreOrder OrderOf(ParseResult parsed, RestoreMode? mode, BackupManifest backup) =>
+        new(
+            backup.Id,
+            mode ?? RestoreMode.Missing,
+            parsed.GetValue(_prefix) ?? backup.Prefix,
+            parsed.GetValue(_to),
+            parsed.GetValue(_expired)?.Time
+        );
+
+    private async Task<RestoreState> UnfinishedAsync(
+        ParseResult parsed,
+        RestoreMode? mode,
+        Archive archive,
+        BackupState target,
+        CancellationToken cancellationToken
+    )
+    {
+        var state = await RestoreRun.UnfinishedAsync(archive, target.Cluster, cancellationToken)
+            ?? throw new NotFoundException($"{archive} has no unfinished restore into this cluster. Leave --resume out to begin one.");
+        var order = state.Order;
+        return
+            (mode ?? order.Mode, parsed.GetValue(_prefix) ?? order.Prefix, parsed.GetValue(_to) ?? order.To)
+            == (order.Mode, order.Prefix, order.To)
+            ? state
+            : throw new UsageException(
+                $"The unfinished restore was ordered with {_modes[order.Mode].Name} --prefix '{order.Prefix}'{(order.To is null ? "" : $" --to '{order.To}'")}. Say the same, or leave --resume out to begin another."
+            );
+    }
+
+    private async Task CheckAsync(
+        ParseResult parsed,
+        Archive archive,
+        BackupManifest backup,
+        BackupState target,
+        CancellationToken cancellationToken
+    )
+    {
+        if (backup.Level > target.Level)
+        {
+            throw new BackupException(
+                $"The backup is of a cluster at level {backup.Level}, and this one is at level {target.Level}. Upgrade it, and finish that with `toystore cluster upgrade --finish`."
+            );
+        }
+
+        if (!backup.Policies.SequenceEqual(target.Policies))
+        {
+            await terminal.Error.WriteLineAsync(
+                $"The cluster that was backed up had other policies ({string.Join(", ", backup.Policies.DefaultIfEmpty("none"))}) than this one ({string.Join(", ", target.Policies.DefaultIfEmpty("none"))}): concurrent values may show differently."
+            );
+        }
+
+        var check = new BackupCheck(archive, backup);
+        await check.RunAsync(static _ => false, cancellationToken);
+        if (check.Problems.Count > 0 && !parsed.GetValue(_skipDamaged))
+        {
+            throw new BackupException(
+                $"{string.Join('\n', check.Problems.Take(10))}\nThe backup is damaged, and nothing was written. Name another with --at, or restore the rest with --skip-damaged."
+            );
+        }
+    }
+
+    private async Task<int> ReportAsync(RestoreState state, BackupManifest backup, bool isDryRun, bool asJson)
+    {
+        string[] lines =
+        [
+            isDryRun ? "Nothing was written. Of the keys" : "The restore is finished. Of the keys",
+            .. BackupTexts.Outcomes(state, isDryRun).DefaultIfEmpty("none was found with this prefix."),
+        ];
+        await (
+            asJson
+                ? Json.PrintAsync(
+                    terminal,
+                    new
+                    {
+                        Backup = backup.Summary,
+                        DryRun = isDryRun,
+                        state.Counts,
+                        state.Examples,
+                        state.DamagedSlots,
+                        state.InexactSlots,
+                    }
+                )
+                : terminal.Output.WriteLineAsync(string.Join('\n', lines))
+        );
+        string[] remarks =
+        [
+            .. BackupTexts.Doubts(backup),
+            .. state.DamagedSlots.Count == 0
+                ? []
+                : (string[])
+                    [$"Keys of slots {BackupTexts.Ranges(state.DamagedSlots)} are NOT restored, or only in part: the backup is damaged."],
+            .. state.InexactSlots.Count == 0
+                ? []
+                : (string[])
+                    [
+                        $"Keys that have come since may be left in slots {BackupTexts.Ranges(state.InexactSlots)}, which are not whole in the backup or in the cluster.",
+                    ],
+        ];
+        foreach (var remark in remarks)
+        {
+            await terminal.Error.WriteLineAsync(remark);
+        }
+
+        return state.DamagedSlots.Count > 0 || state.Counts.ContainsKey(Restored.Refused) ? ExitCode.Failed
+            : remarks.Length > 0 ? ExitCode.Unavailable
+            : ExitCode.Done;
+    }
+}

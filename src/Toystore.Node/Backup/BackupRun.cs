@@ -1,0 +1,174 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// One backup in the making. Each row that is done is noted at the place, so anybody can take the run up. The manifest is written last, and
+/// only that makes it a backup.
+/// </summary>
+internal sealed class BackupRun
+{
+    private const int RowsAtOnce = 3;
+
+    private readonly PatientCluster _cluster;
+    private readonly Archive _archive;
+    private readonly BackupManifest _begun;
+    private readonly RowNote?[] _rows = new RowNote?[BackupManifest.RowCount];
+    private int _next = -1;
+    private volatile bool _hasFailed;
+    private long _noted;
+
+    private BackupRun(PatientCluster cluster, Archive archive, BackupManifest begun) =>
+        (_cluster, _archive, _begun, _noted) = (cluster, archive, begun, cluster.Time.GetTimestamp());
+
+    /// <summary>The longest time for which a run that goes on writes no file, unless a single call takes longer.</summary>
+    public static TimeSpan Heartbeat { get; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The id that the backup will have.</summary>
+    public string Id => _begun.Id;
+
+    /// <summary>The rows that are done.</summary>
+    public BackupProgress Progress =>
+        new(
+            _rows.Count(static row => row is not null) * BackupRow.SlotCount,
+            _rows.Sum(static row => row?.Keys ?? 0),
+            _rows.Sum(static row => row?.BytesWritten ?? 0)
+        );
+
+    /// <summary>Begins a backup. Its base is the newest one with the same prefix and key, unless it is to be full.</summary>
+    public static async Task<BackupRun> BeginAsync(
+        PatientCluster cluster,
+        Archive archive,
+        string prefix,
+        bool isFull,
+        CancellationToken cancellationToken
+    )
+    {
+        var state = await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
+        var basis = default(BackupManifest);
+        foreach (var earlier in isFull ? [] : Enumerable.Reverse(await archive.BackupsAsync(cancellationToken)))
+        {
+            basis ??= (await archive.ReadableAsync([earlier], null, cancellationToken)).Find(its =>
+                its.Prefix == prefix && its.Key == archive.Key.Fingerprint
+            );
+        }
+
+        var id = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{state.Now.UtcDateTime:yyyyMMdd'T'HHmmss}Z-{state.Now.Millisecond:000}{RandomNumberGenerator.GetHexString(3, lowercase: true)}"
+        );
+        var begun = new BackupManifest(
+            id,
+            state.Level,
+            state.Policies,
+            prefix,
+            archive.Key.Fingerprint,
+            state.Now,
+            default,
+            basis?.Rows ?? []
+        );
+        _ = await cluster.AskAsync(its => its.ReadSlotsAsync(new([0], SlotDetail.Hashes, [], null), cancellationToken), cancellationToken); // leaves no run behind if it may not read
+        await archive.IntroduceAsync(cancellationToken);
+        await archive.WriteAsync(Archive.RunFile(id), begun, BackupJson.Default.BackupManifest, cancellationToken);
+        return new BackupRun(cluster, archive, begun);
+    }
+
+    /// <summary>Takes up the newest unfinished run with a prefix and the archive's key; null if there is none.</summary>
+    public static async Task<BackupRun?> ResumeAsync(
+        PatientCluster cluster,
+        Archive archive,
+        string prefix,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var (id, _) in Enumerable.Reverse(await archive.RunsAsync(cancellationToken)))
+        {
+            var begun = await archive.ReadAsync(Archive.RunFile(id), BackupJson.Default.BackupManifest, cancellationToken);
+            if (begun?.Prefix == prefix && begun.Key == archive.Key.Fingerprint)
+            {
+                var run = new BackupRun(cluster, archive, begun);
+                for (var row = 0; row < BackupManifest.RowCount; row++)
+                {
+                    run._rows[row] = await archive.ReadAsync(Archive.RunFile(id, row), BackupJson.Default.RowNote, cancellationToken);
+                }
+
+                return run;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Does the rows that are left, and closes the backup.</summary>
+    public async Task<BackupManifest> FinishAsync(CancellationToken cancellationToken)
+    {
+        var state = await _cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
+        var terms = Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', [_begun.Prefix, .. state.Policies]))),
+            0,
+            8
+        );
+        var damaged = (await _archive.ListAsync(Archive.Damaged, cancellationToken)).Select(static file =>
+            Archive.PackFile(file.Name[Archive.Damaged.Length..])
+        );
+        var stored = (await _archive.ListAsync(Archive.Packs, cancellationToken)).ExceptBy(damaged, static file => file.Name);
+        var shared = new RowWriter.Shared(
+            _cluster,
+            _archive,
+            Encoding.UTF8.GetBytes(_begun.Prefix),
+            terms,
+            stored.ToDictionary(static file => file.Name, static file => file.Bytes),
+            BeatAsync
+        );
+        await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
+
+        // Retention has kept the packs only while the run was there.
+        if (!(await _archive.RunsAsync(cancellationToken)).Exists(run => run.Id == Id))
+        {
+            return (await _archive.BackupsAsync(cancellationToken)).Contains(Id)
+                ? await _archive.BackupAsync(Id, cancellationToken)
+                : throw new BackupException($"The run {Id} was removed while it went on. Begin a new backup.");
+        }
+
+        state = await _cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
+        var backup = _begun with { Ended = state.Now, Rows = Array.ConvertAll(_rows, static row => row!) };
+        await _archive.WriteAsync(Archive.BackupFile(Id), backup, BackupJson.Default.BackupManifest, cancellationToken);
+        await _archive.RemoveRunAsync(Id, cancellationToken);
+        return backup;
+    }
+
+    private async Task WorkAsync(RowWriter.Shared shared, CancellationToken cancellationToken)
+    {
+        try
+        {
+            for (int row; !_hasFailed && (row = Interlocked.Increment(ref _next)) < _rows.Length; )
+            {
+                if (_rows[row] is null)
+                {
+                    var note = await new RowWriter(shared, row).WriteAsync(_begun.Rows.ElementAtOrDefault(row), cancellationToken);
+                    await _archive.WriteAsync(Archive.RunFile(Id, row), note, BackupJson.Default.RowNote, cancellationToken);
+                    (_rows[row], _noted) = (note, _cluster.Time.GetTimestamp());
+                }
+            }
+        }
+        catch
+        {
+            _hasFailed = true;
+            throw;
+        }
+    }
+
+    // Says that the run goes on, so that no other node takes it up.
+    private Task BeatAsync(CancellationToken cancellationToken)
+    {
+        if (_cluster.Time.GetElapsedTime(Volatile.Read(ref _noted)) < Heartbeat)
+        {
+            return Task.CompletedTask;
+        }
+
+        _noted = _cluster.Time.GetTimestamp();
+        return _archive.PutAsync($"{Archive.Runs}{Id}.alive", default, cancellationToken);
+    }
+}

@@ -1,0 +1,177 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// Makes a node's own backups. Nodes agree through the place alone: one that finds the newest backup too old, and no run that goes on, makes
+/// the next, or takes up the run that another one has left. Each waits a little longer than the member before it. Two runs at once are only
+/// two backups.
+/// </summary>
+/// <param name="options">The options.</param>
+/// <param name="archive">The backups of the cluster at their place.</param>
+/// <param name="cluster">The cluster.</param>
+/// <param name="position">The function that returns this node's position among the members.</param>
+/// <param name="logger">The log.</param>
+internal sealed class BackupSchedule(BackupOptions options, Archive archive, PatientCluster cluster, Func<int> position, ILogger logger)
+    : IBackgroundJob
+{
+    private const int Shown = 20;
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Abandoned = 4 * BackupRun.Heartbeat;
+    private static readonly TimeSpan BetweenSweeps = TimeSpan.FromHours(12);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly DateTimeOffset _started = cluster.Time.GetUtcNow();
+    private volatile TaskCompletionSource _ordered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile BackupSummary[] _backups = [];
+    private volatile BackupSummary? _lastGood;
+    private volatile BackupRun? _run;
+    private volatile string? _problem;
+    private DateTimeOffset? _dueSince;
+    private Task _loop = Task.CompletedTask;
+
+    /// <summary>The state, with the backups that were at the place when this node last looked.</summary>
+    public ScheduleState State =>
+        new(
+            $"{archive}",
+            options.Every?.TotalSeconds,
+            options.Keep,
+            _backups,
+            _run?.Progress ?? (_ordered.Task.IsCompleted ? new BackupProgress(0, 0, 0) : null),
+            _problem
+        );
+
+    /// <summary>Has a backup begun, unless one is being made.</summary>
+    public void Order() => _ordered.TrySetResult();
+
+    /// <summary>Publishes the metrics; docs/monitoring.md says what each means.</summary>
+    public void Publish(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "toystore.backup.age",
+            () => (cluster.Time.GetUtcNow() - (_lastGood?.Begun ?? _started)).TotalSeconds,
+            "s",
+            "Time since the last complete backup began; without one, since the node started."
+        );
+        meter.CreateObservableGauge(
+            "toystore.backup.interval",
+            () => options.Every?.TotalSeconds ?? 0,
+            "s",
+            "Time between two backups; 0 if they are made on request only."
+        );
+        meter.CreateObservableGauge(
+            "toystore.backup.written",
+            () => _lastGood?.BytesWritten ?? 0,
+            "By",
+            "Bytes that the last complete backup added to its place."
+        );
+        meter.CreateObservableGauge(
+            "toystore.backup.duration",
+            () => (_lastGood?.Ended - _lastGood?.Begun)?.TotalSeconds ?? 0,
+            "s",
+            "Time that the last complete backup took."
+        );
+    }
+
+    /// <inheritdoc/>
+    public void Start() => _loop = LoopAsync(_stopping.Token);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _stopping.Cancel();
+        try
+        {
+            await _loop.WaitAsync(TimeSpan.FromSeconds(5), cluster.Time);
+        }
+        catch (Exception ending) when (ending is OperationCanceledException or TimeoutException)
+        {
+            // The node stops, even if the place hangs. Its run is taken up later.
+        }
+    }
+
+    private async Task LoopAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var (pause, isOrdered) = (Tick, _ordered.Task.IsCompleted);
+            try
+            {
+                await LookAsync(cancellationToken);
+                if (isOrdered || await IsDueAsync(cancellationToken))
+                {
+                    isOrdered = true;
+                    await BackUpAsync(cancellationToken);
+                }
+            }
+            catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
+            {
+                logger.Failed(archive, problem.Message);
+                (_problem, pause) = (problem.Message, AfterFailure);
+            }
+
+            (_ordered, _run) = (isOrdered ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _ordered, null);
+            await await Task.WhenAny(_ordered.Task, Task.Delay(pause, cluster.Time, cancellationToken));
+        }
+    }
+
+    private async Task LookAsync(CancellationToken cancellationToken)
+    {
+        var ids = await archive.BackupsAsync(cancellationToken);
+        _backups =
+        [
+            .. (await archive.ReadableAsync(ids.TakeLast(Shown), null, cancellationToken))
+                .Select(static backup => backup.Summary)
+                .Reverse(),
+        ];
+        var good = Array.Find(_backups, static backup => backup is { Prefix: "", IncompleteSlots: 0 }) ?? _lastGood;
+        (_problem, _lastGood) = (good?.Id == _lastGood?.Id ? _problem : null, good);
+    }
+
+    private async Task<bool> IsDueAsync(CancellationToken cancellationToken)
+    {
+        var now = cluster.Time.GetUtcNow();
+        var last = Array.Find(_backups, static backup => backup.Prefix.Length == 0)?.Begun;
+        var isDue =
+            options.Every is { } every
+            && !(now - last < every)
+            && !(await archive.RunsAsync(cancellationToken)).Exists(run => now - run.Active < Abandoned);
+        _dueSince = isDue ? _dueSince ?? now : null;
+        return now - _dueSince >= position() * 2 * Tick;
+    }
+
+    private async Task BackUpAsync(CancellationToken cancellationToken)
+    {
+        // An ordered backup has to have what was written before the order, so it takes up no earlier run.
+        (_problem, _dueSince) = (null, null);
+        var run = _run = (_ordered.Task.IsCompleted ? null : await BackupRun.ResumeAsync(cluster, archive, "", cancellationToken))
+            ?? await BackupRun.BeginAsync(cluster, archive, "", isFull: false, cancellationToken);
+        var backup = await run.FinishAsync(cancellationToken);
+        if (backup.Doubts.FirstOrDefault() is { } doubt)
+        {
+            logger.Incomplete(backup.Id, backup.Summary.IncompleteSlots, doubt.Reason);
+        }
+        else
+        {
+            logger.Made(backup.Id, backup.Summary.Keys, backup.Summary.BytesWritten, archive);
+        }
+
+        await LookAsync(cancellationToken);
+        var (check, sampled) = (
+            new BackupCheck(archive, backup),
+            System.Security.Cryptography.RandomNumberGenerator.GetInt32(BackupManifest.RowCount)
+        );
+        await check.RunAsync(row => row == sampled, cancellationToken);
+        if (check.Problems.Count > 0)
+        {
+            throw new BackupException($"{check.Problems.First()} The next backup stores its content anew.");
+        }
+
+        await Retention.ApplyAsync(archive, KeepRule.Read(options.Keep)!, cluster.Time.GetUtcNow(), isDryRun: false, cancellationToken);
+        await Retention.SweepAsync(archive, cluster.Time.GetUtcNow(), BetweenSweeps, cancellationToken);
+        await LookAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,258 @@
+using System.Buffers.Binary;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// Restores one entry: reads its key with a strict quorum, decides, and sends all versions to the owners as one new write.
+/// </summary>
+/// <remarks>
+/// The dots are minted before the read. So a write that the read misses, since it comes later, has a higher dot, and shows where the last
+/// write wins. They belong to an actor of this restore and this node, which writes no key but with this entry: each try covers the earlier
+/// ones and nothing else, and a read tells them from the writes of clients.
+/// </remarks>
+internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinator, ICommandRunner commands)
+{
+    /// <summary>Restores an entry. The problem is set if it is refused, or has to be sent again.</summary>
+    public async Task<(Restored Outcome, string? Problem)> RestoreAsync(RestoreBatch batch, BackupEntry entry)
+    {
+        if (ProblemOf(batch, entry) is { } invalid)
+        {
+            return (Restored.Refused, invalid);
+        }
+
+        // The first part of a large collection comes twice: without its elements for the decision, and then with them.
+        if (entry.Part is { Elements.Count: > 0 } and not { IsFirst: true, IsLast: true })
+        {
+            return await AddAsync(batch, entry, Restored.Added);
+        }
+
+        var decided = await DecideAsync(batch, entry);
+        return entry.Part is { Elements.Count: > 0 } && decided.Outcome is Restored.Added or Restored.Replaced
+            ? await AddAsync(batch, entry, decided.Outcome)
+            : decided;
+    }
+
+    private string? ProblemOf(RestoreBatch batch, BackupEntry entry) =>
+        Router.Problem(entry.Key)
+        ?? entry.Versions.Select(Router.Problem).FirstOrDefault(static problem => problem is not null)
+        ?? (entry.Part is { Elements.Count: > 0 } part ? ElementRules.Check(part.Type, part.Elements, OptionsOf(part)) : null)
+        ?? (entry.IsBare && batch.Mode != RestoreMode.Exact ? "Only an exact restore deletes keys." : null)
+        ?? (
+            entry.Versions.Max(static version => version?.Bytes.Length) is { } bytes && bytes > parts.Limits.ValueBytesMax
+                ? $"The value has {bytes} bytes; this cluster takes {parts.Limits.ValueBytesMax}. Start its nodes with a higher --value-limit."
+                : null
+        );
+
+    private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry)
+    {
+        var (cluster, key, slot) = (parts.Cluster.Now, entry.Key, Slot.Of(entry.Key));
+        var readings = Enumerable.Range(0, Math.Max(1, entry.Versions.Length)).Select(_ => parts.Replica.NextReading()).ToArray();
+        var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
+        var reading = await coordinator.Reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
+        if (reading.Container is not { } held)
+        {
+            return await AgainAsync(reading.Newer, deadline, $"Too few owners of a key answer. {reading.Detail}");
+        }
+
+        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var versions = entry.Versions.SkipWhile(version => version is not { } value || HasExpired(value.ExpiresAt, now)).ToArray();
+        var (outcome, writes) = Decide(batch, entry with { Versions = versions }, entry.IsBare, held, now);
+        if (outcome == Restored.Refused)
+        {
+            return (outcome, "A collection, and a key whose last write wins, cannot show two values. Restore it with --to, or --replace.");
+        }
+
+        if (!writes || batch.IsDryRun)
+        {
+            return (outcome, null);
+        }
+
+        parts.Replica.Adopt(held.Context.Floor);
+        return readings[0] <= held.Context.Floor
+            ? (Restored.Again, "The clock of this node is behind those of the others.")
+            : await WriteAsync(
+                cluster,
+                key,
+                ContainerOf(batch, versions, readings, outcome == Restored.Beside ? Container.Empty : held),
+                outcome,
+                deadline
+            );
+    }
+
+    // Writes: true if the key's own record is to be written. For a collection that is the delete of what the key holds.
+    private (Restored Outcome, bool Writes) Decide(RestoreBatch batch, BackupEntry entry, bool deletes, Container held, UnixTime now)
+    {
+        var (siblings, generation) = (held.Siblings.ToArray(), GenerationOf(batch));
+        var policy = parts.Cluster.Now.Topology.PolicyFor(entry.Key);
+        var shown = Presentation.Values(held, policy, now);
+        var isCollection = Presentation.HeadOf(held, now) is not null;
+        var begun = UnixTime.From(batch.Begun);
+        if (Array.Exists(siblings, sibling => sibling.Dot.Actor.Generation != generation && sibling.Dot.Time.Physical > begun))
+        {
+            return (Restored.Newer, false);
+        }
+
+        if (Array.Exists(siblings, sibling => sibling.Dot.Actor.Generation == generation))
+        {
+            return (
+                deletes ? Restored.Deleted
+                : entry.Part is null ? Restored.Added
+                : Restored.Replaced,
+                false
+            );
+        }
+
+        if (!deletes && (entry.Part is { } part ? HasExpired(part.ExpiresAt, now) : entry.Versions.Length == 0))
+        {
+            return (Restored.Expired, batch.Mode == RestoreMode.Exact && shown.Length > 0);
+        }
+
+        if (shown.Length == 0)
+        {
+            return deletes ? (Restored.Same, false) : (Restored.Added, entry.Part is null);
+        }
+
+        var isSame = !isCollection && entry.Part is null && !deletes && AreSame(entry.Versions, held, shown, now);
+        var hasOneValue = isCollection || entry.Part is not null || policy == ConflictPolicy.LastWriteWins;
+        return batch.Mode switch
+        {
+            _ when isSame => (Restored.Same, false),
+            RestoreMode.Missing => (Restored.Kept, false),
+            RestoreMode.Beside => hasOneValue ? (Restored.Refused, false) : (Restored.Beside, true),
+            _ => (deletes ? Restored.Deleted : Restored.Replaced, true),
+        };
+    }
+
+    private Container ContainerOf(RestoreBatch batch, Value?[] versions, HybridTime[] readings, Container replaced)
+    {
+        var actor = new ActorId(parts.Cluster.Now.Self, GenerationOf(batch));
+        var counter = MergingCounter.Replacing(replaced, versions.LastOrDefault(), readings[0], UnixTime.From(parts.Time.GetUtcNow()));
+        Sibling[] siblings =
+        [
+            .. (counter is not null ? [counter] : versions.DefaultIfEmpty()).Select(
+                (version, index) =>
+                    new Sibling(
+                        new Dot(actor, readings[index]),
+                        version?.Bytes ?? default,
+                        version?.ContentType,
+                        version?.ExpiresAt is { } at ? UnixTime.From(at) : null,
+                        RequestIdOf(batch, index),
+                        counter is not null ? ValueKind.Counter
+                            : version is null ? ValueKind.Tombstone
+                            : ValueKind.Bytes
+                    )
+                    {
+                        ContentEncoding = version?.ContentEncoding,
+                    }
+            ),
+        ];
+        Invariant.Require(Container.TryCreate(siblings, replaced.Context.With(siblings[^1].Dot), out var container), "dots ascend");
+        return container;
+    }
+
+    private async Task<(Restored, string?)> WriteAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        Container container,
+        Restored outcome,
+        Deadline deadline
+    )
+    {
+        var slot = Slot.Of(key);
+        var store = new PeerRequest.Store(key, container, parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false)
+        {
+            Newest = container.Siblings[0].Dot, // the lowest, which owners compare with their marks
+        };
+        var gathering = new WriteGathering(parts, cluster, store, OwnersNeeded.Of(cluster, slot, isStrict: true), deadline, Shares.Keep);
+        for (var owner = 0; owner < cluster.Ring.AllOwners(slot).Length; owner++)
+        {
+            if (owner == cluster.PositionOfSelf(slot))
+            {
+                gathering.StoreHere(owner);
+            }
+            else
+            {
+                gathering.Send(owner);
+            }
+        }
+
+        var written = await gathering.DecideAsync();
+        parts.Replica.Adopt(written.TooLow);
+        return written.State == WriteState.Done
+            ? (outcome, null)
+            : await AgainAsync(written.Newer, deadline, $"Too few owners of a key store it. {written.Detail}");
+    }
+
+    private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)
+    {
+        var (part, until) = (entry.Part!, Deadline.After(parts.Limits.Timeout, parts.Time));
+        var request = ElementCommands.ToRestore(entry.Key, part.Type, part.Elements, OptionsOf(part), creates: part.IsFirst);
+        while (!batch.IsDryRun)
+        {
+            // A write whose outcome is unknown is repeated here: afterwards its head could not be told from a client's.
+            switch (Collections.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
+            {
+                case ElementWriteOutcome.Done(< 0) or ElementWriteOutcome.Invalid { IsWrongType: true }:
+                    return (Restored.Newer, null);
+                case ElementWriteOutcome.Done:
+                    return (outcome, null);
+                case ElementWriteOutcome.Invalid(var problem):
+                    return (Restored.Refused, problem);
+                case ElementWriteOutcome.NotDone(var reason, var detail):
+                    return (reason == NotDoneReason.TooLarge ? Restored.Refused : Restored.Again, detail);
+                case ElementWriteOutcome.Unknown(var detail) when until.HasPassed(parts.Time):
+                    return (Restored.Again, detail);
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time);
+        }
+
+        return (outcome, null);
+    }
+
+    private async Task<(Restored, string?)> AgainAsync(Newer newer, Deadline deadline, string problem)
+    {
+        _ = newer.IsThere ? await parts.LearnAsync(newer, deadline) : null;
+        return (Restored.Again, problem);
+    }
+
+    private static bool AreSame(Value?[] versions, Container held, Value[] shown, UnixTime now)
+    {
+        var present =
+            versions.Length == 1 && shown.Length == 1 && held.LastWrite!.IsVisible(now) ? [shown[0]] : Presentation.Versions(held, now);
+        return present.Length == versions.Length
+            && present
+                .Zip(versions)
+                .All(static pair =>
+                    WithoutBytes(pair.First) == WithoutBytes(pair.Second) && BytesOf(pair.First).SequenceEqual(BytesOf(pair.Second))
+                );
+
+        static Value? WithoutBytes(Value? version) => version is { } value ? value with { Bytes = default } : null;
+
+        static ReadOnlySpan<byte> BytesOf(Value? version) => version.GetValueOrDefault().Bytes.Span;
+    }
+
+    private static bool HasExpired(DateTimeOffset? expiry, UnixTime now) => expiry is { } at && UnixTime.From(at) <= now;
+
+    private static ElementWriteOptions OptionsOf(CollectionPart part) =>
+        new() { ExpiresAt = part.ExpiresAt, IsRaw = part.Type == CollectionType.Stream };
+
+    private static ulong GenerationOf(RestoreBatch batch) => BinaryPrimitives.ReadUInt64LittleEndian(batch.Id.ToByteArray());
+
+    // Tries through different nodes have different actors. Readers are shown one of the versions that have the same request id.
+    private static Guid RequestIdOf(RestoreBatch batch, int version)
+    {
+        var bytes = batch.Id.ToByteArray();
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(14), (ushort)version);
+        return new Guid(bytes);
+    }
+}

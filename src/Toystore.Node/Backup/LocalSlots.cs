@@ -1,0 +1,157 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>Reads this node's copies or hints of some slots, as its part of a <see cref="SlotSurvey"/>.</summary>
+internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
+{
+    private const int RecordsMax = 16 << 10;
+    private const int BytesMax = 4 << 20;
+
+    /// <summary>Answers under a topology. Says so if this node follows another one in the end: it may have given slots away.</summary>
+    public async ValueTask<PeerReply> AnswerAsync(
+        ClusterSnapshot cluster,
+        PeerRequest.ScanSlots request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!floors.IsLoaded || !parts.HintStore.IsLoaded)
+        {
+            return new PeerReply.Failed("it has not read its disk yet");
+        }
+
+        try
+        {
+            var reply = await (
+                request.OfHints ? ReadHintsAsync(request, cancellationToken) : ReadCopiesAsync(cluster, request, cancellationToken)
+            );
+            return parts.Cluster.Now.Epoch == cluster.Epoch ? reply : new PeerReply.StaleEpoch(parts.Cluster.Now.Epoch);
+        }
+        catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
+        {
+            return new PeerReply.Failed(problem.Message);
+        }
+    }
+
+    // A floor says what a missing record means only if it was read before the records.
+    private async Task<PeerReply> ReadCopiesAsync(
+        ClusterSnapshot cluster,
+        PeerRequest.ScanSlots request,
+        CancellationToken cancellationToken
+    )
+    {
+        var owned = request.Slots.Where(slot => cluster.PositionToRead(slot) >= 0).ToList();
+        var known = owned.Where(Knows).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
+        var (found, covered) = (new List<HeldKey>(), default(ScanPosition?));
+        if (request.Detail != SlotDetail.Hashes)
+        {
+            covered = await ScanAsync(request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
+        }
+
+        return new PeerReply.Slots(known.FindAll(slot => Knows(slot.Slot)), new PeerReply.Keys(found, covered));
+
+        void Take(StoreRecord record)
+        {
+            var held = parts.Replica.Decode(record);
+            found.Add(new HeldKey(record.Key.Key, Trimmed(request, held.Container), held.Unknowing));
+        }
+    }
+
+    private async Task<PeerReply> ReadHintsAsync(PeerRequest.ScanSlots request, CancellationToken cancellationToken)
+    {
+        var (found, covered) = (new List<HeldKey>(), new List<ScanPosition>());
+        foreach (var target in parts.HintStore.Tallies().Select(static tally => tally.Target))
+        {
+            if (await ScanAsync(request, [.. request.Slots], slot => StorePlace.Hints(target, slot), Take, cancellationToken) is { } end)
+            {
+                covered.Add(end);
+            }
+        }
+
+        return new PeerReply.Slots(
+            [],
+            new PeerReply.Keys(found, covered.Count == 0 ? null : covered.MinBy(static end => StorePosition.Of(end.Key)))
+        );
+
+        void Take(StoreRecord record) =>
+            found.Add(
+                HintFormat.Decode(record.Key, record.Bytes) is { } hint
+                    ? new HeldKey(record.Key.Key, Trimmed(request, hint.Container), Unknowing: false)
+                    : new HeldKey(record.Key.Key, Container.Empty, Unknowing: true)
+            );
+    }
+
+    // Slots that follow each other are read as one range. Returns the last record that was looked at, unless none is left.
+    private async Task<ScanPosition?> ScanAsync(
+        PeerRequest.ScanSlots request,
+        List<Slot> slots,
+        Func<Slot, StorePlace> placeOf,
+        Action<StoreRecord> take,
+        CancellationToken cancellationToken
+    )
+    {
+        var bytesLeft = Math.Clamp(request.BytesMax, 1, BytesMax);
+        for (int first = 0, last = 0; first < slots.Count; first = ++last)
+        {
+            while (last + 1 < slots.Count && slots[last + 1].Index == slots[last].Index + 1)
+            {
+                last++;
+            }
+
+            var after = request.After is { } key && Slot.Of(key) == slots[first] ? request.After : null;
+            var page = await parts.Store.ScanAsync(
+                placeOf(slots[first]),
+                after,
+                placeOf(slots[last]),
+                RecordsMax,
+                bytesLeft,
+                cancellationToken
+            );
+            foreach (var record in page.Records)
+            {
+                bytesLeft -= record.Bytes.Length + record.Key.Key.Length;
+                if (request.Prefix.IsEmpty || OwnerOf(record.Key.Key).Span.StartsWith(request.Prefix.Span))
+                {
+                    take(record);
+                }
+            }
+
+            if (!page.Complete || bytesLeft <= 0)
+            {
+                return new ScanPosition(page.Records[^1].Key.Slot, page.Records[^1].Key.Key);
+            }
+        }
+
+        return null;
+    }
+
+    private static Key OwnerOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
+
+    // Collections are read through their first owners, so the bytes of their records need not travel.
+    private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
+        request.Detail == SlotDetail.Values && !container.Has(ValueKind.Element) ? container : container.WithoutValues();
+
+    private bool Knows(Slot slot) => parts.Replica.Known?.Knows(slot) != false && !floors.IsLost(slot);
+
+    private ulong? RootOf(Slot slot) => parts.Store.Trees.TryReadRoot(slot, out var root) ? root : null;
+}
+
+/// <summary>The position of a key in the order of the store.</summary>
+internal readonly record struct StorePosition(Slot Slot, Core.Healing.KeyHash Hash, Key Key) : IComparable<StorePosition>
+{
+    /// <summary>Returns the position of a key.</summary>
+    public static StorePosition Of(Key key) => new(Slot.Of(key), StoreOrder.HashOf(key), key);
+
+    /// <inheritdoc/>
+    public int CompareTo(StorePosition other) =>
+        Slot != other.Slot ? Slot.CompareTo(other.Slot)
+        : Hash != other.Hash ? Hash.CompareTo(other.Hash)
+        : Key.CompareTo(other.Key);
+}

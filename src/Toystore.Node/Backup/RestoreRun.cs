@@ -1,0 +1,285 @@
+using System.Security.Cryptography;
+using System.Text;
+using Toystore.Core;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// One restore: reads a backup row by row, and sends its entries to the cluster. Its state is stored at the place every second. An entry
+/// that is sent again after an interruption does no harm, since a key that was written after the restore first began stays as it is.
+/// </summary>
+internal sealed class RestoreRun(PatientCluster cluster, Archive archive, BackupManifest backup, RestoreState state)
+{
+    private const int EntriesAtOnce = 3000;
+    private const int BytesAtOnce = 6 << 20;
+    private const int BatchesAtOnce = 3;
+    private static readonly TimeSpan BetweenNotes = TimeSpan.FromSeconds(1);
+
+    private readonly Archive _archive = archive.For(backup);
+    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(state.Order.Prefix);
+    private readonly byte[]? _to = state.Order.To is { } to ? Encoding.UTF8.GetBytes(to) : null;
+    private readonly List<BackupEntry> _waiting = [];
+    private long _waitingBytes;
+    private long _noted;
+
+    /// <summary>True to write nothing, and only count.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>True to go on without the slots whose files are damaged.</summary>
+    public bool SkipsDamage { get; init; }
+
+    /// <summary>False to store no state, so that the restore cannot be resumed.</summary>
+    public bool KeepsState { get; set; } = true;
+
+    /// <summary>The reason why the state could not be stored; null if it could.</summary>
+    public string? StateProblem { get; private set; }
+
+    /// <summary>True once keys may have been written.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>The state.</summary>
+    public RestoreState State => state;
+
+    /// <summary>The slots that are done.</summary>
+    public BackupProgress Progress { get; private set; } = new(state.Slot, state.Counts.Values.Sum(), 0);
+
+    private string StateFile => $"{Archive.Restores}{state.Cluster}.{state.Id}.json";
+
+    /// <summary>Returns the state of a restore that begins now.</summary>
+    public static RestoreState Begin(BackupState target, RestoreOrder order) =>
+        new(new Guid(RandomNumberGenerator.GetBytes(16)), target.Cluster, target.Now, order);
+
+    /// <summary>Returns the state of the newest unfinished restore into a cluster; null if there is none.</summary>
+    public static async Task<RestoreState?> UnfinishedAsync(Archive archive, string target, CancellationToken cancellationToken) =>
+        (await archive.ListAsync(Archive.Restores, cancellationToken))
+            .Where(file =>
+                file.Name.StartsWith(Archive.Restores + target, StringComparison.Ordinal)
+                && file.Name.EndsWith(".json", StringComparison.Ordinal)
+            )
+            .MaxBy(static file => file.Modified)
+            is { } newest
+            ? await archive.ReadAsync(newest.Name, BackupJson.Default.RestoreState, cancellationToken)
+            : null;
+
+    /// <summary>Restores what is left.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await SendAsync([], cancellationToken); // leaves no state behind if it may not write
+        await NoteAsync(isDue: true, cancellationToken);
+        HasBegun = true;
+        for (var row = state.Slot / BackupRow.SlotCount; row < BackupManifest.RowCount; row++)
+        {
+            var keys = await RestoreRowAsync(row, cancellationToken);
+            await (state.Order.Mode == RestoreMode.Exact ? DeleteOthersAsync(row, keys, cancellationToken) : Task.CompletedTask);
+            state.IsDecided = false;
+            await FlushAsync((row + 1) * BackupRow.SlotCount, 0, cancellationToken);
+        }
+
+        await (KeepsState && !IsDryRun ? _archive.DeleteAsync(StateFile, cancellationToken) : Task.CompletedTask);
+    }
+
+    // Returns the keys of the row for an exact restore, those that were restored before an interruption too.
+    private async Task<HashSet<Key>> RestoreRowAsync(int index, CancellationToken cancellationToken)
+    {
+        var (first, keys, bytes) = (index * BackupRow.SlotCount, new HashSet<Key>(), Progress.Bytes);
+        var row = BackupRow.Empty;
+        await ReadAsync(first, BackupRow.SlotCount, async () => row = await _archive.RowAsync(backup.Rows[index], cancellationToken));
+        var reader = new RowReader(_archive, row);
+        for (var slot = first; slot < first + BackupRow.SlotCount; slot++)
+        {
+            var position = 0L;
+            foreach (var chunk in row.Slots[slot - first].Chunks.TakeWhile(_ => !state.DamagedSlots.Contains(slot)))
+            {
+                var entries = new List<BackupEntry>();
+                await ReadAsync(slot, 1, async () => entries = await reader.ReadAsync(slot, chunk, cancellationToken));
+                foreach (var entry in entries)
+                {
+                    _ = state.Order.Mode == RestoreMode.Exact && keys.Add(Key.From(entry.Key.Span.ToArray()));
+                    if ((slot, position).CompareTo((state.Slot, state.Entry)) >= 0 && entry.Key.Span.StartsWith(_prefix))
+                    {
+                        await TakeAsync(entry, slot, position, cancellationToken);
+                    }
+
+                    position++;
+                }
+            }
+        }
+
+        Progress = Progress with { Bytes = bytes + reader.BytesRead };
+        return keys;
+    }
+
+    private async Task ReadAsync(int first, int slots, Func<Task> read)
+    {
+        try
+        {
+            await read();
+        }
+        catch (BackupException problem) when (problem.IsDamage && SkipsDamage)
+        {
+            state.DamagedSlots.UnionWith(Enumerable.Range(first, slots));
+        }
+    }
+
+    private async Task TakeAsync(BackupEntry stored, int slot, long position, CancellationToken cancellationToken)
+    {
+        if (Adapted(stored) is not { } entry)
+        {
+            if (stored.BeginsKey)
+            {
+                state.Count(Restored.Refused, stored.Key, $"With the new prefix it would not have 1 to {Key.BytesMax} bytes.");
+            }
+
+            return;
+        }
+
+        if (entry.Part is null or { IsFirst: true, IsLast: true })
+        {
+            _waiting.Add(entry);
+            _waitingBytes += entry.Bytes;
+            if (_waiting.Count >= EntriesAtOnce || _waitingBytes >= BytesAtOnce)
+            {
+                state.IsDecided = false;
+                await FlushAsync(slot, position + 1, cancellationToken);
+            }
+
+            return;
+        }
+
+        // The decision about a large collection is stored before its first part is written: after that the key looks like a client's.
+        if (entry.Part.IsFirst && !(state.IsDecided && (slot, position) == (state.Slot, state.Entry)))
+        {
+            state.IsDecided = false;
+            await FlushAsync(slot, position, cancellationToken);
+            var (outcome, problem) = (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
+            state.Count(outcome, entry.Key, problem);
+            state.IsDecided = outcome is Restored.Added or Restored.Replaced && !IsDryRun;
+            await NoteAsync(isDue: state.IsDecided, cancellationToken);
+        }
+
+        if (state.IsDecided && (await SendAsync([entry], cancellationToken))[0] is (Restored.Refused or Restored.Newer, var reason))
+        {
+            state.Count(
+                Restored.Refused,
+                entry.Key,
+                $"Only a part of the collection is restored. {reason ?? "A client has deleted or replaced it meanwhile."}"
+            );
+            state.IsDecided = false;
+        }
+
+        state.IsDecided &= !entry.Part.IsLast;
+        await FlushAsync(slot, position + 1, cancellationToken);
+    }
+
+    // Null if the key cannot have its new name.
+    private BackupEntry? Adapted(BackupEntry entry)
+    {
+        if (state.Order.ExpiredLive is not null)
+        {
+            entry = entry with
+            {
+                Versions = Array.ConvertAll(entry.Versions, version =>
+                    version is { } value ? value with { ExpiresAt = Renewed(value.ExpiresAt) } : version
+                ),
+                Part = entry.Part is null ? null : entry.Part with { ExpiresAt = Renewed(entry.Part.ExpiresAt) },
+            };
+        }
+
+        return _to is null ? entry
+            : Key.TryCreate((byte[])[.. _to, .. entry.Key.Span[_prefix.Length..]], out var key) ? entry with { Key = key }
+            : null;
+
+        DateTimeOffset? Renewed(DateTimeOffset? expiry) =>
+            expiry <= state.Begun ? cluster.Time.GetUtcNow() + state.Order.ExpiredLive : expiry;
+    }
+
+    // A key may be missing from a slot that is not whole in the backup, so nothing is deleted there.
+    private async Task DeleteOthersAsync(int row, HashSet<Key> kept, CancellationToken cancellationToken)
+    {
+        var all = Enumerable.Range(row * BackupRow.SlotCount, BackupRow.SlotCount).ToList();
+        int[] whole = [.. all.Except(backup.Rows[row].Doubts.Select(static doubt => doubt.Slot)).Except(state.DamagedSlots)];
+        state.InexactSlots.UnionWith(all.Except(whole));
+        await foreach (var page in cluster.PagesAsync(new SlotQuery(whole, SlotDetail.Keys, _prefix, null), cancellationToken))
+        {
+            state.InexactSlots.UnionWith(page.Slots.Where(static slot => slot.Doubt is not null).Select(static slot => slot.Slot));
+            foreach (var some in page.Entries.Where(entry => !kept.Contains(entry.Key)).Chunk(EntriesAtOnce))
+            {
+                await SendAndCountAsync(some, cancellationToken);
+            }
+        }
+    }
+
+    // Sends what waits, and notes that everything before an entry is done.
+    private async Task FlushAsync(int slot, long position, CancellationToken cancellationToken)
+    {
+        await SendAndCountAsync([.. _waiting], cancellationToken);
+        _waiting.Clear();
+        (_waitingBytes, state.Slot, state.Entry) = (0, slot, position);
+        Progress = Progress with { Slots = slot, Keys = state.Counts.Values.Sum() };
+        await NoteAsync(isDue: false, cancellationToken);
+    }
+
+    private async Task SendAndCountAsync(BackupEntry[] entries, CancellationToken cancellationToken)
+    {
+        var batches = entries.Chunk(Math.Max(100, (entries.Length + BatchesAtOnce - 1) / BatchesAtOnce));
+        var answers = await Task.WhenAll(batches.Select(batch => SendAsync(batch, cancellationToken)));
+        foreach (var (entry, (outcome, problem)) in entries.Zip(answers.SelectMany(static some => some)))
+        {
+            state.Count(outcome, entry.Key, problem);
+        }
+    }
+
+    // Sends entries until each has an outcome, or none has got one for the whole patience.
+    private async Task<(Restored Outcome, string? Problem)[]> SendAsync(BackupEntry[] entries, CancellationToken cancellationToken)
+    {
+        var outcomes = new (Restored Outcome, string? Problem)[entries.Length];
+        var (left, advanced) = (Enumerable.Range(0, entries.Length).ToList(), cluster.Time.GetTimestamp());
+        do
+        {
+            var batch = new RestoreBatch(state.Id, state.Begun, state.Order.Mode, IsDryRun)
+            {
+                Entries = left.ConvertAll(index => entries[index]),
+            };
+            var answer = await cluster.AskAsync(its => its.RestoreAsync(batch, cancellationToken), cancellationToken);
+            foreach (var (at, index) in left.Index())
+            {
+                outcomes[index] = ((Restored)answer.Outcomes[at], answer.Problems.GetValueOrDefault(at));
+            }
+
+            if (left.RemoveAll(index => outcomes[index].Outcome != Restored.Again) > 0 || left.Count == 0)
+            {
+                advanced = cluster.Time.GetTimestamp();
+            }
+            else
+            {
+                await (
+                    cluster.Time.GetElapsedTime(advanced) < cluster.Patience
+                        ? Task.Delay(PatientCluster.Pause, cluster.Time, cancellationToken)
+                        : throw new BackupException($"{entries[left[0]].Key} cannot be written. {outcomes[left[0]].Problem}")
+                        {
+                            IsTransient = true,
+                        }
+                );
+            }
+        } while (left.Count > 0);
+
+        return outcomes;
+    }
+
+    // A place that may only be read still restores.
+    private async Task NoteAsync(bool isDue, CancellationToken cancellationToken)
+    {
+        if (KeepsState && !IsDryRun && (isDue || cluster.Time.GetElapsedTime(_noted) >= BetweenNotes))
+        {
+            try
+            {
+                await _archive.WriteAsync(StateFile, state, BackupJson.Default.RestoreState, cancellationToken);
+                _noted = cluster.Time.GetTimestamp();
+            }
+            catch (BackupException problem) when (_noted == 0 && state is { Slot: 0, Entry: 0 })
+            {
+                (KeepsState, StateProblem) = (false, problem.Message);
+            }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+namespace Toystore.Node.Backup;
+
+/// <summary>The order for a restore.</summary>
+/// <param name="Backup">The id of the backup.</param>
+/// <param name="Mode">The fate of keys that have a value.</param>
+/// <param name="Prefix">The prefix of the keys to restore.</param>
+/// <param name="To">The prefix that they get in its place; null for the same.</param>
+/// <param name="ExpiredLive">The time for which expired values live again; null to leave them out.</param>
+internal sealed record RestoreOrder(string Backup, RestoreMode Mode, string Prefix, string? To, TimeSpan? ExpiredLive);
+
+/// <summary>The state of a restore, as it is stored at the place of its backup.</summary>
+/// <param name="Id">The id.</param>
+/// <param name="Cluster">The id of the cluster that is written.</param>
+/// <param name="Begun">The time at which it first began, by that cluster's clock.</param>
+/// <param name="Order">The order.</param>
+internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begun, RestoreOrder Order)
+{
+    private const int ExamplesMax = 10;
+
+    /// <summary>The slot of the first entry that is not known to be done.</summary>
+    public int Slot { get; set; }
+
+    /// <summary>The position of that entry in its slot.</summary>
+    public long Entry { get; set; }
+
+    /// <summary>True if that entry is a part of a collection that is to be restored, whatever its key holds by now.</summary>
+    public bool IsDecided { get; set; }
+
+    /// <summary>The number of keys for each outcome.</summary>
+    public Dictionary<Restored, long> Counts { get; set; } = [];
+
+    /// <summary>The first keys for each outcome, with the reason for those that were refused.</summary>
+    public Dictionary<Restored, List<string>> Examples { get; set; } = [];
+
+    /// <summary>The slots that were left out in whole or in part, since the backup is damaged.</summary>
+    public SortedSet<int> DamagedSlots { get; set; } = [];
+
+    /// <summary>The slots in which an exact restore may have left keys, since the backup or the cluster could not tell all of theirs.</summary>
+    public SortedSet<int> InexactSlots { get; set; } = [];
+
+    /// <summary>Counts a key.</summary>
+    public void Count(Restored outcome, Core.Key key, string? problem = null)
+    {
+        if ((Counts[outcome] = Counts.GetValueOrDefault(outcome) + 1) <= ExamplesMax)
+        {
+            Examples[outcome] = [.. Examples.GetValueOrDefault(outcome, []), problem is null ? $"{key}" : $"{key}: {problem}"];
+        }
+    }
+}

@@ -1,0 +1,220 @@
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// Backs up one row. A slot whose owners all have the root that its base noted is taken over unread. Any other is read whole, and those of
+/// its chunks are stored that the base lacks. So a key that was written and purged between two backups needs no trace.
+/// </summary>
+internal sealed class RowWriter(RowWriter.Shared shared, int row)
+{
+    private const int CollectionsAtOnce = 16;
+    private const int SmallPackBytes = 256 << 10;
+    private const int SmallPacksMax = 16;
+
+    // Retention leaves packs that nothing names yet for two days.
+    private static readonly TimeSpan RowTimeMax = TimeSpan.FromDays(1);
+
+    private readonly PackWriter _packs = new(shared.Archive);
+    private readonly SlotWriter?[] _read = new SlotWriter?[BackupRow.SlotCount];
+    private readonly int _first = row * BackupRow.SlotCount;
+
+    /// <summary>Stores the row, and what it needs.</summary>
+    public async Task<RowNote> WriteAsync(RowNote? earlier, CancellationToken cancellationToken)
+    {
+        var from = shared.Cluster.Time.GetUtcNow();
+        var basis = await ReadBaseAsync(earlier, cancellationToken);
+        var reusable = ReusableOf(basis);
+        _packs.Offer(basis, reusable);
+        var left = await ChangedAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
+        do
+        {
+            await ReadAsync(left, cancellationToken);
+            left = Array.FindAll(left, slot => _read[slot - _first]!.Doubt is not null);
+        } while (left.Length > 0 && await shared.WaitAsync(cancellationToken));
+
+        await _packs.FlushAsync(cancellationToken);
+        var (slots, doubts) = (new BackupSlot[BackupRow.SlotCount], new List<SlotDoubt>());
+        foreach (var (index, read) in _read.Index())
+        {
+            var isTakenOver =
+                read is { IsUnread: true } && basis != BackupRow.Empty && basis.Slots[index].Chunks.All(chunk => shared.Has(chunk.Pack));
+            slots[index] =
+                read is null ? basis.Slots[index]
+                : isTakenOver ? basis.Slots[index] with { Hash = null }
+                : read.ToSlot(hasAllRecords: shared.Prefix.Length == 0);
+            if (read?.Doubt is { } reason)
+            {
+                var asOf = isTakenOver
+                    ? Array.Find(earlier!.Doubts, doubt => doubt.Slot == _first + index)?.AsOf ?? earlier.From
+                    : default(DateTimeOffset?);
+                doubts.Add(new SlotDoubt(_first + index, reason, asOf));
+            }
+        }
+
+        var file = basis != BackupRow.Empty && slots.SequenceEqual(basis.Slots) ? default : new BackupRow(slots).ToFile(shared.Archive.Key);
+        var name = file.IsEmpty ? earlier!.Name : await shared.Archive.AddAsync(file, cancellationToken);
+        var to = shared.Cluster.Time.GetUtcNow();
+        return to - from < RowTimeMax
+            ? new RowNote(name, shared.Terms, slots.Sum(static slot => slot.Keys), _packs.BytesWritten + file.Length, from, to, [.. doubts])
+            : throw new BackupException("The backup has stood still for more than a day, and its last files may be gone.");
+    }
+
+    private async Task<BackupRow> ReadBaseAsync(RowNote? earlier, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return earlier is null ? BackupRow.Empty : await shared.Archive.RowAsync(earlier, cancellationToken);
+        }
+        catch (BackupException problem) when (problem.IsDamage)
+        {
+            return BackupRow.Empty;
+        }
+    }
+
+    // Chunks are packed anew if their pack is damaged, if less than half of it is still named, or if it is one of many small ones.
+    private HashSet<Pack> ReusableOf(BackupRow basis)
+    {
+        var packs = basis
+            .Chunks.CountBy(static chunk => chunk.Pack)
+            .Where(named => shared.Has(named.Key) && 2 * named.Value >= named.Key.Chunks);
+        var reusable = packs.Select(static named => named.Key).ToHashSet();
+        var small = reusable.Where(static pack => pack.Bytes < SmallPackBytes).OrderByDescending(static pack => pack.Bytes).ToList();
+        reusable.ExceptWith(small.Count > SmallPacksMax ? small.Skip(SmallPacksMax / 4) : []);
+        return reusable;
+    }
+
+    private async Task<int[]> ChangedAsync(BackupRow basis, HashSet<Pack> reusable, CancellationToken cancellationToken)
+    {
+        var all = Enumerable.Range(_first, BackupRow.SlotCount).ToArray();
+        var asked = Array.FindAll(all, slot =>
+            basis.Slots[slot - _first] is { Hash: not null } its && its.Chunks.All(chunk => reusable.Contains(chunk.Pack))
+        );
+        if (asked.Length == 0)
+        {
+            return all;
+        }
+
+        var query = new SlotQuery(asked, SlotDetail.Hashes, [], null);
+        var page = await shared.Cluster.AskAsync(its => its.ReadSlotsAsync(query, cancellationToken), cancellationToken);
+        return
+        [
+            .. all.Except(
+                page.Slots.Where(state => state.Hash == basis.Slots[state.Slot - _first].Hash).Select(static state => state.Slot)
+            ),
+        ];
+    }
+
+    private async Task ReadAsync(int[] slots, CancellationToken cancellationToken)
+    {
+        Array.ForEach(slots, slot => _read[slot - _first] = new SlotWriter(slot - _first, _packs));
+        await foreach (
+            var page in shared.Cluster.PagesAsync(new SlotQuery(slots, SlotDetail.Values, shared.Prefix, null), cancellationToken)
+        )
+        {
+            await Task.Yield(); // leaves the thread that has read the answer to its sockets
+            Array.ForEach(page.Slots, state => _read[state.Slot - _first]!.Note(state));
+            var unasked = new Queue<BackupEntry>(page.Entries.Where(static entry => entry.IsBare));
+            var asked = new Queue<PartPage>();
+            foreach (var entry in page.Entries)
+            {
+                if (entry.IsBare && asked.Count == 0)
+                {
+                    var some = Enumerable.Range(0, Math.Min(CollectionsAtOnce, unasked.Count)).Select(_ => unasked.Dequeue());
+                    asked = new(await Task.WhenAll(some.Select(each => ReadPartAsync(each, null, cancellationToken))));
+                }
+
+                var slot = _read[Slot.Of(entry.Key).Index - _first]!;
+                await (
+                    entry.IsBare
+                        ? AddCollectionAsync(slot, entry, asked.Dequeue(), cancellationToken)
+                        : slot.AddAsync(entry, cancellationToken)
+                );
+            }
+
+            foreach (var state in page.Slots.SkipLast(page.Next is null ? 0 : 1))
+            {
+                await _read[state.Slot - _first]!.CutAsync(cancellationToken);
+            }
+
+            await shared.BeatAsync(cancellationToken);
+        }
+    }
+
+    private async ValueTask AddCollectionAsync(SlotWriter slot, BackupEntry entry, PartPage page, CancellationToken cancellationToken)
+    {
+        slot.Doubt ??= page.Doubt;
+        if (page.Entries is not [{ Part: { } first }])
+        {
+            slot.Forget(); // the records that were read have a collection, and this backup has none
+            return;
+        }
+
+        var parts = new PartCutter(entry.Key, first);
+        for (var part = first; ; part = page.Entries[0].Part!)
+        {
+            foreach (var each in parts.Add(part.Elements))
+            {
+                await slot.AddAsync(each, cancellationToken);
+            }
+
+            if (page.Next is null)
+            {
+                break;
+            }
+
+            await shared.BeatAsync(cancellationToken);
+            page = await ReadPartAsync(entry, page.Next, cancellationToken);
+            slot.Doubt ??= page.Doubt;
+            if (page.Entries is not [{ Part: { } next }] || next.Type != first.Type)
+            {
+                slot.Doubt ??= "a collection was deleted while it was read";
+                break;
+            }
+        }
+
+        await slot.AddAsync(parts.Last(), cancellationToken);
+    }
+
+    private Task<PartPage> ReadPartAsync(BackupEntry entry, string? after, CancellationToken cancellationToken) =>
+        shared.Cluster.AskAsync(
+            its => its.ReadPartAsync(new PartQuery(entry.Key.Span.ToArray(), after), cancellationToken),
+            cancellationToken
+        );
+
+    /// <summary>The parts of a run that its rows share.</summary>
+    /// <param name="Cluster">The cluster.</param>
+    /// <param name="Archive">The archive.</param>
+    /// <param name="Prefix">The prefix of the keys.</param>
+    /// <param name="Terms">The hash of the prefix and the policies.</param>
+    /// <param name="Stored">The length of each file of a pack that is there, and is not known to be damaged.</param>
+    /// <param name="BeatAsync">The function that says at the place that the run goes on.</param>
+    public sealed record Shared(
+        PatientCluster Cluster,
+        Archive Archive,
+        byte[] Prefix,
+        string Terms,
+        Dictionary<string, long> Stored,
+        Func<CancellationToken, Task> BeatAsync
+    )
+    {
+        private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+        private int _pauses;
+
+        /// <summary>True if a pack of an earlier backup is there.</summary>
+        public bool Has(Pack pack) => Stored.GetValueOrDefault(Archive.PackFile(pack.Name)) == pack.Bytes;
+
+        /// <summary>Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's patience.</summary>
+        public async Task<bool> WaitAsync(CancellationToken cancellationToken)
+        {
+            if (Interlocked.Increment(ref _pauses) * Pause > Cluster.Patience)
+            {
+                return false;
+            }
+
+            await Task.Delay(Pause, Cluster.Time, cancellationToken);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Backup;
+
+/// <summary>
+/// Reads slots for a backup: a quorum read of many keys at once, from all members. They are asked for their hints first, and for their
+/// own copies afterwards. A hint is dropped only after owners have it, so in this order a write on its way is seen in one of its places.
+/// </summary>
+internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local)
+{
+    // The size of the answers. They are as small as can be while clients wait behind them.
+    private const int BytesOfAll = 8 << 20;
+    private const int BytesOfOneMin = 64 << 10;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Reads a page. Starts again if the topology changes meanwhile.</summary>
+    /// <exception cref="BackupException">The question is invalid, or the members do not settle on one topology in time.</exception>
+    public async Task<SlotPage> ReadAsync(SlotQuery query, CancellationToken cancellationToken)
+    {
+        for (var deadline = Deadline.After(Patience, parts.Time); !deadline.HasPassed(parts.Time); )
+        {
+            var cluster = parts.Cluster.Now;
+            var request = RequestOf(
+                query,
+                Math.Max(BytesOfOneMin, (parts.Foreground.IsAlone ? BytesOfAll : 0) / cluster.Topology.Members.Length)
+            );
+            var members = cluster.Topology.Members.ToArray().Select(static member => member.Id).ToList();
+            var hints = await Task.WhenAll(members.Select(member => AskAsync(cluster, member, request, cancellationToken)));
+            var copies = await Task.WhenAll(
+                members.Select(
+                    (member, index) =>
+                        hints[index] is PeerReply.Slots
+                            ? AskAsync(cluster, member, request with { OfHints = false }, cancellationToken)
+                            : Task.FromResult(hints[index])
+                )
+            );
+            var newer = members
+                .Zip(copies, (member, reply) => reply is PeerReply.StaleEpoch(var theirs) ? Newer.Of(cluster, member, theirs) : default)
+                .FirstOrDefault(static newer => newer.IsThere);
+            if (!newer.IsThere || await parts.LearnAsync(newer, deadline) is null)
+            {
+                await Task.Yield(); // leaves the thread that has read the last answer to its sockets
+                var answers = members.Select((member, index) => new MemberAnswer(member, hints[index], copies[index]));
+                return new SurveyFold(cluster, request, [.. answers], UnixTime.From(parts.Time.GetUtcNow())).ToPage();
+            }
+        }
+
+        throw new BackupException("The topology of the cluster changes faster than its slots can be read.") { IsTransient = true };
+    }
+
+    private static PeerRequest.ScanSlots RequestOf(SlotQuery query, int bytesMax)
+    {
+        var (row, after) = (query.Slots.FirstOrDefault() / SlotSet.RowLength, default(Key));
+        return
+            query.Slots.Length > 0
+            && Array.TrueForAll(query.Slots, slot => slot is >= 0 and < Slot.Count && slot / SlotSet.RowLength == row)
+            && Enum.IsDefined(query.Detail)
+            && query.Prefix.Length <= Key.BytesMax
+            && (query.After is null || (Key.TryCreate(query.After, out after) && Slot.Of(after).Index == query.Slots.Min()))
+            ? new PeerRequest.ScanSlots(
+                row,
+                query.Slots.Aggregate(UInt128.Zero, static (all, slot) => all | (UInt128.One << (slot % SlotSet.RowLength))),
+                query.After is null ? null : (Key?)after,
+                query.Prefix,
+                query.Detail,
+                OfHints: true,
+                bytesMax
+            )
+            : throw new BackupException("A question names slots of one row of 128, and goes on after a key of the first of them.");
+    }
+
+    private async Task<PeerReply> AskAsync(
+        ClusterSnapshot cluster,
+        NodeId member,
+        PeerRequest.ScanSlots request,
+        CancellationToken cancellationToken
+    ) =>
+        member == cluster.Self ? await local.AnswerAsync(cluster, request, cancellationToken)
+        : !parts.Peers.Health(member).IsCountedOn ? new PeerReply.Unreachable("it is down")
+        : await parts.Peers.CallAsync(member, cluster.Epoch, request, Deadline.After(Patience, parts.Time), cancellationToken);
+}

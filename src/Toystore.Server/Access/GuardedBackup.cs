@@ -1,0 +1,76 @@
+using Toystore.Core.Access;
+using Toystore.Node;
+
+namespace Toystore.Server.Access;
+
+/// <summary>
+/// Backups and restores as one caller may use them. They reach every key, so they need their right together with all keys. Each call asks
+/// anew, and fails with a <see cref="NotAllowedException"/>.
+/// </summary>
+internal sealed class GuardedBackup(BackupParts backup, Caller caller) : IClusterBackup
+{
+    /// <summary>The right to make backups, and to see those of the nodes.</summary>
+    public static readonly Right BackUp = Rights.Of("toy|backup");
+
+    private static readonly Right Restore = Rights.Of("toy|restore");
+
+    /// <inheritdoc/>
+    public Task<BackupState> BackupStateAsync(CancellationToken cancellationToken)
+    {
+        caller.Require(caller.Permit?.May(Restore) == true ? Restore : BackUp);
+        return backup.BackupStateAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<BackupState> BeginBackupAsync(CancellationToken cancellationToken)
+    {
+        await RequireAsync(BackUp, KeyUse.Read, "a backup to the node's place");
+        return await backup.BeginBackupAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<SlotPage> ReadSlotsAsync(SlotQuery query, CancellationToken cancellationToken)
+    {
+        var isForRestore = query.Detail == SlotDetail.Keys && caller.Permit?.May(Restore) == true;
+        await (isForRestore ? RequireAsync(Restore, KeyUse.Both, "a restore") : RequireAsync(BackUp, KeyUse.Read, "a backup"));
+        return await backup.ReadSlotsAsync(query, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<PartPage> ReadPartAsync(PartQuery query, CancellationToken cancellationToken)
+    {
+        await RequireAsync(BackUp, KeyUse.Read, "a backup");
+        return await backup.ReadPartAsync(query, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<RestoreAnswer> RestoreAsync(RestoreBatch batch, CancellationToken cancellationToken)
+    {
+        await RequireRestoreAsync();
+        return await backup.RestoreAsync(batch, cancellationToken);
+    }
+
+    /// <summary>Makes sure that the caller may restore, before the node spends memory on its entries.</summary>
+    public ValueTask RequireRestoreAsync() => RequireAsync(Restore, KeyUse.Both, "a restore");
+
+    private async ValueTask RequireAsync(Right right, KeyUse use, string what)
+    {
+        caller.Require(right);
+        if (caller.Permit?.MayAll(right, use) != true)
+        {
+            caller.Access.Refuse(caller.Entry(right.Name, "refused"), "key", "*");
+            throw new NotAllowedException(
+                $"{caller.Name} may not use all keys, as '{right}' does. It needs {(use == KeyUse.Read ? "%R~*" : "~*")}."
+            );
+        }
+
+        if ($"{caller.Name} {what}" is var activity && backup.IsToBeAudited(activity))
+        {
+            backup.NoteAudited(
+                await caller.KeepAsync(caller.Entry(right.Name, "allowed") with { Detail = what })
+                    ? activity
+                    : throw NotAllowedException.Unlogged()
+            );
+        }
+    }
+}
