@@ -12,7 +12,8 @@ namespace Toystore.Benchmarks;
 /// </summary>
 internal sealed class BenchCluster : IAsyncDisposable
 {
-    private static readonly string Toystore = typeof(BenchCluster)
+    /// <summary>The path of the executable.</summary>
+    public static readonly string Toystore = typeof(BenchCluster)
         .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(metadata => metadata.Key == "ToystoreDll")
         .Value!;

@@ -76,3 +76,11 @@ groups:
         annotations:
           summary: "{{ $value }} slots should move to other owners and have not for an hour. `toystore cluster moves` says who does not get them."
           runbook: docs/operations.md#changing-the-cluster
+
+      - alert: ToystoreBackupOld
+        expr: min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_interval_seconds > 0)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The last complete backup began {{ $value | humanizeDuration }} ago, more than twice the interval. `toystore backup` makes one, or says why it cannot."
+          runbook: docs/backup.md#backups-that-the-nodes-make

@@ -200,6 +200,7 @@ internal sealed record BackupSummary(
 /// <summary>The JSON of the messages about backups.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    GenerationMode = JsonSourceGenerationMode.Metadata, // the generated writer makes "" of bytes that are null
     UseStringEnumConverter = true,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true

@@ -23,6 +23,7 @@ internal static class Rehearsal
         {
             var options = new ToystoreOptions
             {
+                ClusterId = archive.Cluster,
                 NodeId = "n1",
                 Members = [new MemberOptions { Id = "n1", Peer = $"127.0.0.1:{FreePort()}" }],
                 DataDirectory = directory.FullName,

@@ -3,7 +3,7 @@ using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Console;
 
-/// <summary>Logging in, and the page of users, in a real browser.</summary>
+/// <summary>Logging in, and the pages of users and of backups, in a real browser.</summary>
 public sealed class UsersTests : RealProcessTests
 {
     private const string Token = "the-token-of-this-cluster";
@@ -11,7 +11,7 @@ public sealed class UsersTests : RealProcessTests
     [Fact]
     public async Task An_admin_adds_a_user_who_sees_only_its_keys_and_is_out_when_it_is_removed()
     {
-        var cluster = await StartClusterAsync(
+        var cluster = NewCluster(
             new ClusterShape(1)
             {
                 N = 1,
@@ -19,6 +19,8 @@ public sealed class UsersTests : RealProcessTests
                 Durability = "os",
             }
         );
+        cluster[1].Variables = [$"TOYSTORE_BACKUP_TO={Root}/backups", "TOYSTORE_BACKUP_EVERY=0"];
+        await cluster.StartAsync(Cancel);
         using var client = cluster[1].Connect();
         await client.PutAsync("shop:cart", new Value("bread"u8.ToArray()), cancellationToken: Cancel);
         await client.PutAsync("salaries", new Value("high"u8.ToArray()), cancellationToken: Cancel);
@@ -40,6 +42,11 @@ public sealed class UsersTests : RealProcessTests
         await admin.Button("Ask").ClickAsync();
         await admin.SeesAsync("No, shop may not del cart/1");
         await admin.TakePictureAsync("users");
+        await admin.GoToAsync("backups");
+        await admin.Button("Back up now").ClickAsync();
+        await admin.SeesAsync(admin.Page.GetByRole(AriaRole.Cell, new() { Name = "complete" }));
+        await admin.TakePictureAsync("backups");
+        await admin.GoToAsync("users");
 
         var shop = await browser.OpenAsync(cluster[1].Http, "keys?view=list&key=shop:cart");
         await LogInAsync(shop, "shop", secret);
@@ -48,7 +55,13 @@ public sealed class UsersTests : RealProcessTests
         await shop.TakePictureAsync("reader");
         foreach (
             var hidden in (ILocator[])
-                [shop.Page.GetByText("salaries"), shop.Button("Delete"), shop.Button("Save"), shop.Page.GetByText("Users")]
+                [
+                    shop.Page.GetByText("salaries"),
+                    shop.Button("Delete"),
+                    shop.Button("Save"),
+                    shop.Page.GetByText("Users"),
+                    shop.Page.GetByText("Backups"),
+                ]
         )
         {
             Assert.Equal(0, await hidden.CountAsync());

@@ -20,7 +20,9 @@ public sealed class HttpRightsTests
     [Fact]
     public async Task Every_route_names_its_right_which_is_needed_and_is_enough()
     {
-        await using var server = await GuardedServer.StartAsync();
+        await using var server = await GuardedServer.StartAsync(static node =>
+            (node.Backup.To, node.Backup.Every) = (node.DataDirectory + "/backups", null)
+        );
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         foreach (var path in document.RootElement.GetProperty("paths").EnumerateObject())
         {
@@ -29,9 +31,10 @@ public sealed class HttpRightsTests
                 var request = $"{method.Name.ToUpperInvariant()} {path.Name.Replace("{key}", "k").Replace("{name}", "v")}";
                 request += path.Name == "/v1/access/may" ? "?user=u&right=get" : "";
                 var right = method.Value.GetProperty("x-right").GetString();
-                await server.SetAsync("u", right == "none" ? "" : $"~* &* +@all -{right}");
+                var (keys, alike) = request.Contains("/v1/backup", StringComparison.Ordinal) ? ("~*", " -toy|restore") : ("~k", "");
+                await server.SetAsync("u", right == "none" ? "" : $"~* &* +@all -{right}{alike}");
                 var without = await server.SendAsync("u", request, BodyOf(request));
-                await server.SetAsync("u", right == "none" ? "" : $"~k +{right}{(request == "PUT /v1/collections/k" ? " +del" : "")}");
+                await server.SetAsync("u", right == "none" ? "" : $"{keys} +{right}{(request == "PUT /v1/collections/k" ? " +del" : "")}");
                 var with = await server.SendAsync("u", request, BodyOf(request));
                 Assert.Equal((request, right != "none", false), (request, without.Status == 403, with.Status is 400 or 401 or 403 or 500));
                 Assert.True(
@@ -268,6 +271,13 @@ public sealed class HttpRightsTests
             "POST /v1/cluster/topology/force" => new StringContent("""{"epoch":"1.7"}"""),
             "POST /v1/cluster/changes" => new StringContent("""{"changes":[{"what":"leave","node":"n2"}]}"""),
             "POST /v1/access/users" => new StringContent("""{"changes":[{"name":"v","rules":[]}]}"""),
+            "POST /v1/backup/slots" => new StringContent("""{"slots":[0],"detail":"Keys","prefix":"","after":null}"""),
+            "POST /v1/backup/elements" => new StringContent("""{"key":"aw==","after":null}"""),
+            "POST /v1/backup/restore" => new ByteArrayContent(
+                EntryCodec
+                    .Pack(new RestoreBatch(Guid.AllBitsSet, default, RestoreMode.Missing, false), BackupWire.Default.RestoreBatch)
+                    .ToArray()
+            ),
             "PUT /v1/access/users/v" => new StringContent("[]"),
             _ => request.StartsWith("PUT", StringComparison.Ordinal) ? new ByteArrayContent([1]) : null,
         };

@@ -80,10 +80,11 @@ public sealed class OpenApiTests
             .SelectMany(each =>
                 each.Operation.GetProperty("responses").EnumerateObject().Select(response => $"{each.Method} {each.Path} {response.Name}")
             );
-        Assert.Equal(documented.Where(HasNoUsers).Order(), answered.Where(HasNoUsers).Order());
+        Assert.Equal(documented.Where(NeedsNoNode).Order(), answered.Where(NeedsNoNode).Order());
 
         // Those routes need a node: HttpRightsTests has one.
-        static bool HasNoUsers(string scene) => !scene.Contains("/v1/access/", StringComparison.Ordinal);
+        static bool NeedsNoNode(string scene) =>
+            !scene.Contains("/v1/access/", StringComparison.Ordinal) && !scene.Contains("/v1/backup", StringComparison.Ordinal);
     }
 
     [Fact]

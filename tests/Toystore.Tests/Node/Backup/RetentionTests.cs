@@ -1,0 +1,175 @@
+using System.Diagnostics.Metrics;
+using System.Globalization;
+using Toystore.Node.Backup;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Backup;
+
+/// <summary>When nodes make backups, and which backups and files go.</summary>
+public sealed class RetentionTests
+{
+    private static readonly DateTimeOffset Now = new(2026, 5, 20, 12, 0, 0, TimeSpan.Zero);
+
+    // Each backup is its age in hours; ! marks an incomplete one, and p one of a prefix.
+    [Theory]
+    [InlineData("24h:all", "1 2 23 25 90", "25 90")]
+    [InlineData("2h:all,3d:daily", "1 2 3 13 14 37 38 80", "3 14 38 80")]
+    [InlineData("1y:monthly", "1 400 500 600 9000", "400 600 9000")]
+    [InlineData("4w:weekly", "1 50 70 100", "50 100")]
+    [InlineData("1h:all", "50 60", "60")]
+    [InlineData("1h:all", "50! 60! 70 80", "60! 80")]
+    [InlineData("3d:daily", "1 13! 14", "13!")]
+    [InlineData("1h:all", "50 60p 70p", "70p")]
+    public void A_rule_keeps_the_best_of_each_period_and_always_the_newest(string rule, string backups, string gone) =>
+        Assert.Equal(
+            gone.Split(' '),
+            KeepRule
+                .Read(rule)!
+                .Outdated(
+                    backups
+                        .Split(' ')
+                        .Select(static id => new BackupSummary(
+                            id,
+                            Now.AddHours(-int.Parse(id.TrimEnd('!', 'p'), CultureInfo.InvariantCulture)),
+                            Now,
+                            id[^1] == 'p' ? "p" : "",
+                            0,
+                            0,
+                            id[^1] == '!' ? 1 : 0,
+                            null
+                        )),
+                    Now
+                )
+                .Select(static backup => backup.Id)
+        );
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("24h")]
+    [InlineData("0d:all")]
+    [InlineData("24:all")]
+    [InlineData("1d:all,1y:yearly")]
+    public void Anything_else_is_no_rule(string text) => Assert.Null(KeepRule.Read(text));
+
+    [Fact]
+    public void A_file_goes_when_two_passes_two_days_apart_find_it_unnamed_and_an_unfinished_run_keeps_its_own_and_its_base() =>
+        BackupWorld.Run(async world =>
+        {
+            await world.FillAsync(200);
+            var first = await world.BackUpAsync();
+            await world.FillAsync(20);
+            await world.PutAsync("k1", "changed");
+            await world.Cluster.PassAsync(5);
+            var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
+            world.Place.ChangesLeft = 100;
+            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(default));
+            world.Place.ChangesLeft = int.MaxValue;
+            await world.Archive.DeleteAsync(Archive.BackupFile(first.Id), default);
+            await SweepAsync(0);
+            await SweepAsync(3);
+
+            var second = await (await BackupRun.ResumeAsync(world.Patient, world.Archive, "", default))!.FinishAsync(default);
+            Assert.Equal((0, true), await SweepAsync(4) is var (removed, waiting) ? (removed, waiting > 0) : default);
+            Assert.Equal(0, (await SweepAsync(5.9)).Removed);
+            Assert.Equal((true, 0), await SweepAsync(6) is var (freed, left) ? (freed > 0, left) : default);
+            Assert.Equal(await world.HeldAsync(), await BackupWorld.LinesAsync(world.Archive, second));
+
+            await world.Archive.DeleteAsync(Archive.BackupFile(second.Id), default);
+            await SweepAsync(7);
+            await SweepAsync(9);
+            Assert.Empty(world.Place.Packs);
+
+            Task<(long Removed, long Waiting)> SweepAsync(double days) =>
+                Retention.SweepAsync(world.Archive, Now.AddDays(days), default, default);
+        });
+
+    [Fact]
+    public void Nothing_goes_while_a_row_is_damaged() =>
+        BackupWorld.Run(async world =>
+        {
+            var backup = await world.BackUpAsync();
+            world.Place.Files[world.Place.Packs[0]][0] ^= 1;
+            var problem = await Assert.ThrowsAsync<BackupException>(() => Retention.SweepAsync(world.Archive, Now, default, default));
+            Assert.Contains($"toystore backup remove memory {backup.Id}", problem.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_run_that_was_given_up_makes_no_backup() =>
+        BackupWorld.Run(async world =>
+        {
+            var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
+            await world.Archive.RemoveRunAsync(run.Id, default);
+            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(default));
+            Assert.Empty(await world.Archive.BackupsAsync(default));
+        });
+
+    [Fact]
+    public void Nodes_take_turns_and_one_takes_up_the_run_of_another_that_has_stopped() =>
+        BackupWorld.Run(async world =>
+        {
+            await world.FillAsync(5);
+            var options = new BackupOptions { Every = TimeSpan.FromMinutes(4), Keep = "5m:all" };
+            var (log, hanging, hangs) = (new ListLog(), new TaskCompletionSource(), false);
+            var first = Schedule(
+                0,
+                new WatchedCluster(world.Node, asked =>
+                    hangs && asked is SlotQuery { Slots: [> 8000, ..] } ? hanging.Task : Task.CompletedTask
+                )
+            );
+            await using var second = Schedule(1, world.Node);
+            await world.Cluster.PassAsync(200_000);
+            Assert.Single(second.State.Backups);
+
+            hangs = true;
+            await world.Cluster.PassAsync(100_000);
+            var (unfinished, _) = Assert.Single(await world.Archive.RunsAsync(default));
+            Assert.InRange(first.State.Running!.Slots, 7000, 9000);
+            await first.DisposeAsync();
+            await world.Cluster.PassAsync(150_000);
+            Assert.Equal([unfinished], second.State.Backups.Select(static backup => backup.Id));
+            Assert.Equal([2000, 2000], log.Lines.Select(static line => line.Event.Id));
+
+            BackupSchedule Schedule(int position, IClusterBackup node)
+            {
+                var schedule = new BackupSchedule(
+                    options,
+                    new Archive(world.Place, world.Archive.Cluster, BackupKey.None),
+                    new(node, default, world.Cluster.Time),
+                    () => position,
+                    log
+                );
+                schedule.Start();
+                return schedule;
+            }
+        });
+
+    [Fact]
+    public void A_schedule_whose_place_fails_says_so_and_its_age_grows_until_a_backup_succeeds() =>
+        BackupWorld.Run(async world =>
+        {
+            using var meter = new Meter("backups");
+            using var listener = new MeterListener();
+            var age = 0.0;
+            listener.InstrumentPublished = (instrument, its) =>
+            {
+                if (instrument.Meter == meter && instrument.Name == "toystore.backup.age")
+                {
+                    its.EnableMeasurementEvents(instrument);
+                }
+            };
+            listener.SetMeasurementEventCallback<double>((_, value, _, _) => age = value);
+            listener.Start();
+            await using var schedule = new BackupSchedule(new BackupOptions(), world.Archive, world.Patient, static () => 0, new ListLog());
+            world.Place.ChangesLeft = 0;
+            schedule.Publish(meter);
+            schedule.Start();
+            await world.Cluster.PassAsync(100_000);
+            listener.RecordObservableInstruments();
+            Assert.Equal((100, "memory cannot be written: No space left on device."), (Math.Round(age), schedule.State.Problem));
+
+            world.Place.ChangesLeft = int.MaxValue;
+            await world.Cluster.PassAsync(30_000);
+            listener.RecordObservableInstruments();
+            Assert.Equal((10, null), (Math.Round(age), schedule.State.Problem));
+        });
+}
