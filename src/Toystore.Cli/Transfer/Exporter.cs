@@ -33,20 +33,13 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         Key? after = null;
         do
         {
-            var outcome = await _retries.RunAsync(
-                () =>
-                    store.ListAsync(
-                        new ListOptions
-                        {
-                            Prefix = prefix,
-                            After = after,
-                            Limit = PageKeys,
-                        },
-                        cancellationToken
-                    ),
-                static outcome => outcome is ListOutcome.Unavailable or ListOutcome.Overloaded,
-                cancellationToken
-            );
+            var listing = new ListOptions
+            {
+                Prefix = prefix,
+                After = after,
+                Limit = PageKeys,
+            };
+            var outcome = await _retries.ListAsync(store, listing, cancellationToken);
             if (outcome is not ListOutcome.Page page)
             {
                 return outcome;
@@ -82,11 +75,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
             return;
         }
 
-        var outcome = await _retries.RunAsync(
-            () => store.GetAsync(key, Reads, cancellationToken),
-            static outcome => outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded,
-            cancellationToken
-        );
+        var outcome = await _retries.GetAsync(store, key, Reads, cancellationToken);
         switch (outcome)
         {
             case ReadOutcome.Found { Values: [var value] }:
@@ -129,11 +118,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         ElementReadOutcome.Page? last = null;
         do
         {
-            var outcome = await _retries.RunAsync(
-                () => store.GetElementsAsync(key, new ElementReadOptions { After = last?.Next, IsRaw = true }, cancellationToken),
-                static outcome => outcome is ElementReadOutcome.Unavailable or ElementReadOutcome.Overloaded,
-                cancellationToken
-            );
+            var outcome = await _retries.GetRawPageAsync(store, key, last?.Next, cancellationToken);
             switch (outcome)
             {
                 case ElementReadOutcome.Page page when page.Type == (last ?? page).Type:

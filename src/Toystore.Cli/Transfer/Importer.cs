@@ -140,11 +140,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
                 ExpiresAt = expiresAt,
                 IsRaw = page.IsRaw,
             };
-            var outcome = await _retries.RunAsync(
-                () => store.AddElementsAsync(key, page.Type, page.Elements, how, cancellationToken),
-                static outcome => outcome is not ElementWriteOutcome.Done && MayHelp(outcome.AsFailure()),
-                cancellationToken
-            );
+            var outcome = await _retries.AddAsync(store, key, page.Type, page.Elements, how, cancellationToken);
             if (outcome is not ElementWriteOutcome.Done)
             {
                 var rest = isFirst ? "" : " The key holds only a part of the collection: import it again.";
@@ -179,7 +175,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
 
         var bytes = await File.ReadAllBytesAsync(path, cancellationToken);
-        var outcome = await WriteAsync(key, bytes, cancellationToken);
+        var outcome = await _retries.PutAsync(store, key, new Value(bytes), writes, cancellationToken);
         if (outcome is WriteOutcome.Done)
         {
             tally.Done(bytes.Length);
@@ -189,24 +185,4 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             tally.Failed(file, OutcomeSentences.Of(outcome).Sentence);
         }
     }
-
-    private Task<WriteOutcome> WriteAsync(Key key, byte[] bytes, CancellationToken cancellationToken)
-    {
-        var named = writes with { RequestId = Seeds.NewGuid() };
-        return _retries.RunAsync(PutAsync, MayHelp, cancellationToken);
-
-        async ValueTask<WriteOutcome> PutAsync()
-        {
-            var outcome = await store.PutAsync(key, new Value(bytes), named, cancellationToken);
-            if (outcome is WriteOutcome.Unknown { Context: { } seen })
-            {
-                named = named with { Context = seen }; // so that the retry replaces nothing newer
-            }
-
-            return outcome;
-        }
-    }
-
-    private static bool MayHelp(WriteOutcome outcome) =>
-        outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
 }

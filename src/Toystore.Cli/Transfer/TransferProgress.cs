@@ -10,7 +10,19 @@ internal static class TransferProgress
     /// <summary>
     /// Awaits <paramref name="work"/> and shows files, bytes and rates. <paramref name="filesAll"/> is null if the number is unknown.
     /// </summary>
-    public static async Task ShowAsync(Terminal terminal, Task work, Tally tally, int? filesAll, CancellationToken cancellationToken)
+    public static Task ShowAsync(Terminal terminal, Task work, Tally tally, int? filesAll, CancellationToken cancellationToken) =>
+        ShowAsync(terminal, work, seconds => Describe(tally, filesAll, seconds), cancellationToken);
+
+    /// <summary>
+    /// Awaits <paramref name="work"/> and shows a bar. <paramref name="describe"/> is given the seconds so far, and returns the part that
+    /// is done, 0 to 1 or null if that is unknown, and the text.
+    /// </summary>
+    public static async Task ShowAsync(
+        Terminal terminal,
+        Task work,
+        Func<double, (double? Part, string Text)> describe,
+        CancellationToken cancellationToken
+    )
     {
         if (!terminal.Interactive)
         {
@@ -25,15 +37,12 @@ internal static class TransferProgress
             .Columns(new SpinnerColumn(), new ProgressBarColumn(), new TaskDescriptionColumn { Alignment = Justify.Left })
             .StartAsync(async context =>
             {
-                var bar = context.AddTask("Files", maxValue: Math.Max(1, filesAll ?? 1));
-                bar.IsIndeterminate = filesAll is null;
+                var bar = context.AddTask("Files", maxValue: 1);
                 while (!work.IsCompleted)
                 {
                     var seconds = Math.Max(0.001, TimeProvider.System.GetElapsedTime(begun).TotalSeconds);
-                    bar.Value = filesAll is null ? 0 : tally.Files + tally.FailureCount;
-                    bar.Description = FormattableString.Invariant(
-                        $"{tally.Files:N0}{(filesAll is { } all ? $" of {all:N0}" : "")} files, {Sizes.Bytes(tally.Bytes)}, {tally.Files / seconds:N0} files/s, {Sizes.Bytes(tally.Bytes / seconds)}/s, {tally.Retries:N0} tried again, {tally.FailureCount:N0} failed"
-                    );
+                    var (part, text) = describe(seconds);
+                    (bar.IsIndeterminate, bar.Value, bar.Description) = (part is null, part ?? 0, text);
                     await Task.WhenAny(work, Task.Delay(Interval, TimeProvider.System, cancellationToken));
                 }
             });
@@ -81,4 +90,12 @@ internal static class TransferProgress
         );
         return exitCode;
     }
+
+    private static (double? Part, string Text) Describe(Tally tally, int? filesAll, double seconds) =>
+        (
+            (tally.Files + tally.FailureCount) / (double?)(filesAll is 0 ? 1 : filesAll),
+            FormattableString.Invariant(
+                $"{tally.Files:N0}{(filesAll is { } all ? $" of {all:N0}" : "")} files, {Sizes.Bytes(tally.Bytes)}, {tally.Files / seconds:N0} files/s, {Sizes.Bytes(tally.Bytes / seconds)}/s, {tally.Retries:N0} tried again, {tally.FailureCount:N0} failed"
+            )
+        );
 }
