@@ -151,7 +151,8 @@ internal static class ElementJson
         json.WriteEndArray();
     }
 
-    private static void WriteParts(Utf8JsonWriter json, CollectionElement element, CollectionType type, bool isRaw)
+    /// <summary>Writes the members of an element's object.</summary>
+    public static void WriteParts(Utf8JsonWriter json, CollectionElement element, CollectionType type, bool isRaw)
     {
         json.WritePropertyName("name");
         WriteBytes(json, element.Name.Span);
@@ -183,7 +184,8 @@ internal static class ElementJson
     private static List<CollectionElement> ReadAll(JsonElement array, CollectionType type, bool isRaw) =>
         [.. Bounded(array).Select(element => ReadElement(element, type, isRaw))];
 
-    private static CollectionElement ReadElement(JsonElement element, CollectionType type, bool isRaw)
+    /// <summary>Reads an element, within <see cref="Read"/>.</summary>
+    public static CollectionElement ReadElement(JsonElement element, CollectionType type, bool isRaw)
     {
         var name = type == CollectionType.List ? Given(element, "name") : Needed(element, "name");
         var value = type.HasValues(isRaw) ? Needed(element, "value") : Given(element, "value");
@@ -203,8 +205,8 @@ internal static class ElementJson
             ? (text == "inf" ? double.PositiveInfinity : double.NegativeInfinity)
         : throw new FormatException("A score is a number, \"inf\" or \"-inf\".");
 
-    // A time without a zone would mean another moment on each machine.
-    private static DateTimeOffset ReadMoment(JsonElement moment) =>
+    /// <summary>Reads a time with its zone, within <see cref="Read"/>. Without one it would mean another moment on each machine.</summary>
+    public static DateTimeOffset ReadMoment(JsonElement moment) =>
         moment.TryGetDateTime(out var plain) && plain.Kind != DateTimeKind.Unspecified
             ? moment.GetDateTimeOffset()
             : throw new FormatException("'expiresAt' is a time with its zone, as in 2030-01-31T12:00:00Z.");

@@ -22,6 +22,8 @@ internal static class Json
         terminal.Output.WriteLineAsync(JsonSerializer.Serialize(document, LineOptions));
 
     /// <summary>Prints an indented document and a line end.</summary>
-    public static Task PrintAsync<T>(Terminal terminal, T document) =>
-        terminal.Output.WriteLineAsync(JsonSerializer.Serialize(document, Options));
+    public static Task PrintAsync<T>(Terminal terminal, T document) => terminal.Output.WriteLineAsync(Text(document));
+
+    /// <summary>Returns an indented document.</summary>
+    public static string Text<T>(T document) => JsonSerializer.Serialize(document, Options);
 }

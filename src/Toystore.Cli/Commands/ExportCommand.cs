@@ -1,21 +1,33 @@
 using System.CommandLine;
+using Toystore.Cli.Moving;
+using Toystore.Cli.Moving.Lines;
+using Toystore.Cli.Moving.Rdb;
+using Toystore.Cli.Moving.Redis;
 using Toystore.Cli.Transfer;
 using Toystore.Client;
 
 namespace Toystore.Cli.Commands;
 
-/// <summary><c>toystore export DIR</c>: writes the values of keys to files below a directory.</summary>
+/// <summary><c>toystore export</c>: writes keys to files below a directory, or with <c>--to</c> to Redis or to one file.</summary>
 internal static class ExportCommand
 {
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
-        var directory = new Argument<DirectoryInfo>("DIR")
+        var directory = new Argument<DirectoryInfo?>("DIR")
         {
             Description = "Where the files go; made if it is not there. Files of the same name are replaced.",
+            Arity = ArgumentArity.ZeroOrOne,
         };
+        var to = new Option<string?>("--to")
+        {
+            Description =
+                $"In place of DIR: redis://[USER@]HOST:PORT[/DB] (rediss:// for TLS; the password in {RedisAddress.PasswordVariable}), FILE.rdb, FILE.jsonl for a line of JSON for each key, or - for such lines on standard output.",
+            HelpName = "PLACE",
+        };
+        var authority = RedisConnection.AuthorityOption();
         var prefix = new Option<string?>("--prefix")
         {
-            Description = "Only keys that begin with this text; it does not become part of the file names.",
+            Description = "Only keys that begin with this text; it does not become part of the exported names.",
         };
         var parallel = RequestChoices.Positive("--parallel", "Requests at a time. [default: 16]");
         var retryFor = Durations.Option(
@@ -28,10 +40,12 @@ internal static class ExportCommand
         );
         var command = new Command(
             "export",
-            "Write values and collections to files. A key's / separates directories; parts that no file can be named, or that lead out of DIR, are percent-encoded."
+            "Write values and collections to files, or to Redis. In DIR a key's / separates directories; parts that no file can be named, or that lead out of DIR, are percent-encoded."
         )
         {
             directory,
+            to,
+            authority,
             prefix,
             parallel,
             retryFor,
@@ -39,11 +53,16 @@ internal static class ExportCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
+            var (folder, place) = (parsed.GetValue(directory), parsed.GetValue(to));
+            if (folder is null == place is null || RedisAddress.IsMeant(folder?.ToString() ?? ""))
+            {
+                throw new UsageException("Name either a directory, or with --to a Redis server or a file.");
+            }
+
             using var client = new ToystoreHttpClient(shared.ClientOptions(parsed) with { Agent = "toystore-export" });
-            var tally = new Tally();
             var options = new TransferOptions
             {
-                Directory = Path.TrimEndingDirectorySeparator(parsed.GetRequiredValue(directory).FullName),
+                Directory = Path.TrimEndingDirectorySeparator(folder?.FullName ?? ""),
                 Prefix = parsed.GetValue(prefix) ?? "",
                 Parallel = parsed.GetValue(parallel) ?? 16,
                 RetryFor = parsed.GetValue(retryFor) ?? TimeSpan.Zero,
@@ -53,25 +72,68 @@ internal static class ExportCommand
                 Policy = RequestChoices.ReadPolicy(parsed.GetValue(policy)),
                 Timeout = parsed.GetValue(shared.Timeout),
             };
-            var exporter = new Exporter(client, options, Seeds.NewRandom(), TimeProvider.System, tally) { Reads = reads };
-            var begun = TimeProvider.System.GetTimestamp();
-            var run = exporter.RunAsync(cancellationToken);
-            await TransferProgress.ShowAsync(terminal, run, tally, filesAll: null, cancellationToken);
-            var exitCode = await TransferProgress.ReportAsync(
-                terminal,
-                tally,
-                TimeProvider.System.GetElapsedTime(begun),
-                parsed.GetValue(shared.Json)
-            );
-            if (await run is { } listing)
+            var json = parsed.GetValue(shared.Json);
+            if (place is null)
             {
-                var (sentence, listingExitCode) = OutcomeSentences.Of(listing);
-                await terminal.Error.WriteLineAsync($"The keys could not all be listed. {sentence}");
-                return listingExitCode;
+                return await ExportAsync(client, options, reads, terminal, json, cancellationToken);
             }
 
-            return exitCode;
+            var report = new MoveReport();
+            var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
+            await using var redis = place.Contains("://", StringComparison.Ordinal)
+                ? await RedisConnection.OpenAsync(
+                    RedisAddress.Parse(place, terminal.Environment),
+                    parsed.GetValue(authority),
+                    client,
+                    cancellationToken
+                )
+                : null;
+            var sink = redis is null ? FileSink(place, terminal, report) : new RedisForm(new RedisSink(redis, report), report);
+            var keys = new ClusterSource(client, options, reads, retries).ReadAsync(cancellationToken);
+            return await MoveProgress.RunAsync(
+                terminal,
+                place == "-" ? terminal.Error : terminal.Output,
+                json,
+                keys,
+                sink,
+                report,
+                cancellationToken
+            );
         });
         return command;
+    }
+
+    private static IKeySink FileSink(string place, Terminal terminal, MoveReport report) =>
+        Path.GetExtension(place).ToUpperInvariant() switch
+        {
+            _ when place == "-" => new LinesSink(terminal.OpenOutput(), report),
+            ".JSONL" => new LinesSink(new NewFile(place), report),
+            ".RDB" => new RedisForm(new RdbSink(new NewFile(place), report), report),
+            _ => throw new UsageException("--to takes redis://HOST:PORT, FILE.rdb, FILE.jsonl, or -. A directory is named without --to."),
+        };
+
+    private static async Task<int> ExportAsync(
+        IToystore store,
+        TransferOptions options,
+        ReadOptions reads,
+        Terminal terminal,
+        bool json,
+        CancellationToken cancellationToken
+    )
+    {
+        var tally = new Tally();
+        var exporter = new Exporter(store, options, Seeds.NewRandom(), TimeProvider.System, tally) { Reads = reads };
+        var begun = TimeProvider.System.GetTimestamp();
+        var run = exporter.RunAsync(cancellationToken);
+        await TransferProgress.ShowAsync(terminal, run, tally, filesAll: null, cancellationToken);
+        var exitCode = await TransferProgress.ReportAsync(terminal, tally, TimeProvider.System.GetElapsedTime(begun), json);
+        if (await run is { } listing)
+        {
+            var (sentence, listingExitCode) = OutcomeSentences.Of(listing);
+            await terminal.Error.WriteLineAsync($"The keys could not all be listed. {sentence}");
+            return listingExitCode;
+        }
+
+        return exitCode;
     }
 }

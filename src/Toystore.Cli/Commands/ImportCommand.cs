@@ -1,32 +1,46 @@
 using System.CommandLine;
+using Toystore.Cli.Moving;
+using Toystore.Cli.Moving.Redis;
 using Toystore.Cli.Transfer;
 using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Commands;
 
-/// <summary><c>toystore import DIR</c>: writes the files below a directory as keys.</summary>
+/// <summary><c>toystore import SOURCE</c>: writes the files of a directory, or the keys of Redis or of a file, as keys.</summary>
 internal static class ImportCommand
 {
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
-        var directory = new Argument<DirectoryInfo>("DIR")
+        var source = new Argument<string>("SOURCE")
         {
-            Description = "Every file below it becomes a key: the prefix and its path, with /. Links are not followed.",
+            Description =
+                $"A directory: every file below it becomes a key, the prefix and its path, with /; links are not followed. Or redis://[USER@]HOST:PORT[/DB] (rediss:// for TLS; the password in {RedisAddress.PasswordVariable}), an RDB file, a file of JSON lines, or - for standard input.",
         };
+        var database = new Option<int?>("--db")
+        {
+            Description = "The database of Redis, or of an RDB file. [default: 0]",
+            HelpName = "NUMBER",
+        };
+        var authority = RedisConnection.AuthorityOption();
         var prefix = new Option<string?>("--prefix") { Description = "What the keys begin with." };
         var parallel = RequestChoices.Positive("--parallel", "Requests at a time. [default: 16]");
         var retryFor = Durations.Option(
             "--retry-for",
-            "Try again with a file for this long while the cluster is unavailable, overloaded or did not say.",
+            "Try again with a file or key for this long while the cluster is unavailable, overloaded or did not say.",
             TimeSpan.FromSeconds(60)
         );
         var w = RequestChoices.W();
         var durability = RequestChoices.Durability();
         var policy = RequestChoices.WritePolicy("lww and replace write over what is there, siblings stands beside it. [default: lww]");
-        var command = new Command("import", "Write the files of a directory into the cluster. Running it again replaces them.")
+        var command = new Command(
+            "import",
+            "Write the files of a directory, or the keys of Redis or of a file, into the cluster. Running it again replaces them."
+        )
         {
-            directory,
+            source,
             prefix,
+            database,
+            authority,
             parallel,
             retryFor,
             w,
@@ -35,17 +49,10 @@ internal static class ImportCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var from = parsed.GetRequiredValue(directory);
-            if (!from.Exists)
-            {
-                throw new UsageException($"There is no directory {from.FullName}.");
-            }
-
+            var from = parsed.GetRequiredValue(source);
             using var client = shared.Connect(parsed);
-            var tally = new Tally();
             var options = new TransferOptions
             {
-                Directory = from.FullName,
                 Prefix = parsed.GetValue(prefix) ?? "",
                 Parallel = parsed.GetValue(parallel) ?? 16,
                 RetryFor = parsed.GetValue(retryFor) ?? TimeSpan.Zero,
@@ -57,17 +64,61 @@ internal static class ImportCommand
                 Policy = RequestChoices.ReadPolicy(parsed.GetValue(policy)) ?? ConflictPolicy.LastWriteWins,
                 Timeout = parsed.GetValue(shared.Timeout),
             };
-            var importer = new Importer(client, options, writes, Seeds.NewRandom(), TimeProvider.System, tally);
-            var files = importer.Find();
-            var begun = TimeProvider.System.GetTimestamp();
-            await TransferProgress.ShowAsync(terminal, importer.RunAsync(files, cancellationToken), tally, files.Count, cancellationToken);
-            return await TransferProgress.ReportAsync(
-                terminal,
-                tally,
-                TimeProvider.System.GetElapsedTime(begun),
-                parsed.GetValue(shared.Json)
-            );
+            var (json, number) = (parsed.GetValue(shared.Json), parsed.GetValue(database));
+            var address = RedisAddress.IsMeant(from) ? RedisAddress.Parse(from, terminal.Environment) : null;
+            if (address is null && from != "-" && !Path.Exists(from))
+            {
+                throw new UsageException(
+                    from.Contains("://", StringComparison.Ordinal)
+                        ? "The address of a server begins with redis:// or rediss://."
+                        : $"There is no directory '{from}', and no such file."
+                );
+            }
+
+            if (number < 0 || (number is not null && (Directory.Exists(from) || (address?.Database ?? number) != number)))
+            {
+                throw new UsageException("--db names one database, from 0, of an RDB file or of an address that names no other.");
+            }
+
+            if (Directory.Exists(from))
+            {
+                options = options with { Directory = Path.GetFullPath(from) };
+                return await ImportAsync(client, options, writes, terminal, json, cancellationToken);
+            }
+
+            var report = new MoveReport();
+            var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
+            address = address is { Database: null } ? address with { Database = number } : address;
+            await using var redis = address is null
+                ? null
+                : await RedisConnection.OpenAsync(address, parsed.GetValue(authority), client, cancellationToken);
+            await using var file =
+                redis is not null ? null
+                : from == "-" ? terminal.OpenInput()
+                : new FileStream(from, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
+            var keys = redis is not null
+                ? new RedisSource(redis, report, TimeProvider.System).ReadAsync(cancellationToken)
+                : FileSource.ReadAsync(file!, from == "-" ? "The input" : from, number ?? 0, report, cancellationToken);
+            var sink = new ClusterSink(client, options, writes, retries, report);
+            return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);
         });
         return command;
+    }
+
+    private static async Task<int> ImportAsync(
+        IToystore store,
+        TransferOptions options,
+        WriteOptions writes,
+        Terminal terminal,
+        bool json,
+        CancellationToken cancellationToken
+    )
+    {
+        var tally = new Tally();
+        var importer = new Importer(store, options, writes, Seeds.NewRandom(), TimeProvider.System, tally);
+        var files = importer.Find();
+        var begun = TimeProvider.System.GetTimestamp();
+        await TransferProgress.ShowAsync(terminal, importer.RunAsync(files, cancellationToken), tally, files.Count, cancellationToken);
+        return await TransferProgress.ReportAsync(terminal, tally, TimeProvider.System.GetElapsedTime(begun), json);
     }
 }

@@ -5,8 +5,8 @@ namespace Toystore.Cli.Transfer;
 /// <summary>The options that imports and exports share.</summary>
 internal sealed record TransferOptions
 {
-    /// <summary>The full path of the directory.</summary>
-    public required string Directory { get; init; }
+    /// <summary>The full path of the directory; empty if the keys come from elsewhere, or go there.</summary>
+    public string Directory { get; init; } = "";
 
     /// <summary>The prefix of all keys.</summary>
     /// <exception cref="UsageException">The prefix had bytes that are not UTF-8.</exception>

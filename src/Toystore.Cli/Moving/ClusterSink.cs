@@ -1,0 +1,88 @@
+using System.Globalization;
+using System.Text;
+using Toystore.Cli.Transfer;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Server.Http;
+
+namespace Toystore.Cli.Moving;
+
+/// <summary>
+/// Writes keys into a cluster, under a prefix. Every element gets a name that follows from its place in the source, so a page that is sent
+/// twice, by a retry or by a second run, changes nothing more.
+/// </summary>
+internal sealed class ClusterSink(IToystore store, TransferOptions options, WriteOptions writes, Retries retries, MoveReport report)
+    : ServerSink(options.Parallel, report)
+{
+    private const ulong FirstPosition = 1UL << 63; // below all that RPUSH gives, and above all that LPUSH does
+
+    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
+    private readonly Outage _outage = new(options.Parallel);
+
+    /// <inheritdoc/>
+    protected override async Task<string?> SendAsync(KeyPart part, CancellationToken cancellationToken)
+    {
+        if (!Key.TryCreate((byte[])[.. _prefix, .. part.Name.Span], out var key))
+        {
+            return $"A key has 1 to {Key.BytesMax} bytes, with the prefix.";
+        }
+
+        var failure = part switch
+        {
+            KeyPart.Values values => await PutAsync(key, values.All, cancellationToken),
+            KeyPart.Page page => await AddAsync(key, page, cancellationToken),
+            _ => throw new ArgumentOutOfRangeException(nameof(part)),
+        };
+        if (failure is WriteOutcome.Invalid(var refusal) && refusal == Problem.Stranger.Detail)
+        {
+            throw new MoveStoppedException(refusal, ExitCode.Usage); // each further key would be one more failed login
+        }
+
+        var problem = failure is null ? null : OutcomeSentences.Of(failure).Sentence;
+        _outage.Note(failure is not null && Retries.MayHelp(failure) ? problem : null);
+        return problem;
+    }
+
+    // The first value replaces what is there, and the others stand beside it.
+    private async Task<WriteOutcome?> PutAsync(Key key, IReadOnlyList<Value> values, CancellationToken cancellationToken)
+    {
+        foreach (var (index, value) in values.Index())
+        {
+            var how = index == 0 ? writes : writes with { Policy = ConflictPolicy.Siblings };
+            if (await retries.PutAsync(store, key, value, how, cancellationToken) is not WriteOutcome.Done and var failure)
+            {
+                return failure;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<WriteOutcome?> AddAsync(Key key, KeyPart.Page page, CancellationToken cancellationToken)
+    {
+        var elements = page.Type switch
+        {
+            CollectionType.List => page.Elements.Select((item, index) => item with { Name = PositionOf(page.Offset + index) }),
+            CollectionType.Stream => RawStream.ElementsOf(page),
+            _ => page.Elements,
+        };
+        foreach (var (index, some) in elements.Chunk(ElementReadOptions.LimitMax).Index())
+        {
+            var how = new ElementWriteOptions
+            {
+                Replaces = page.IsFirst && index == 0,
+                ExpiresAt = page.ExpiresAt,
+                IsRaw = page.Type == CollectionType.Stream,
+            };
+            if (await retries.AddAsync(store, key, page.Type, some, how, cancellationToken) is not ElementWriteOutcome.Done and var failure)
+            {
+                return failure.AsFailure();
+            }
+        }
+
+        return null;
+    }
+
+    private static byte[] PositionOf(long index) =>
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{FirstPosition + (ulong)index:x16}01"));
+}

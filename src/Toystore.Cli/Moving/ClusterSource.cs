@@ -1,0 +1,117 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Toystore.Cli.Transfer;
+using Toystore.Core;
+
+namespace Toystore.Cli.Moving;
+
+/// <summary>Reads the keys of a cluster that have a prefix, and names them without it.</summary>
+internal sealed class ClusterSource(IToystore store, TransferOptions options, ReadOptions reads, Retries retries)
+{
+    private const string NoContentType = "application/octet-stream"; // HTTP says this of a value that was written without one
+
+    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
+    private readonly Outage _outage = new(options.Parallel);
+
+    /// <summary>Returns the parts of all keys.</summary>
+    /// <exception cref="MoveStoppedException">The keys cannot be listed, or the cluster is gone.</exception>
+    public IAsyncEnumerable<KeyPart> ReadAsync(CancellationToken cancellationToken) =>
+        ReadAhead.Of(KeysAsync(cancellationToken).Select(key => PartsAsync(key, cancellationToken)), options.Parallel);
+
+    private async IAsyncEnumerable<Key> KeysAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        Key? after = null;
+        do
+        {
+            var outcome = await retries.ListAsync(store, new ListOptions { Prefix = _prefix, After = after }, cancellationToken);
+            if (outcome is not ListOutcome.Page page)
+            {
+                var (sentence, exitCode) = OutcomeSentences.Of(outcome);
+                throw new MoveStoppedException($"The keys could not all be listed. {sentence}", exitCode);
+            }
+
+            foreach (var key in page.Keys)
+            {
+                yield return key;
+            }
+
+            after = page.Next;
+        } while (after is not null);
+    }
+
+    private async IAsyncEnumerable<KeyPart?> PartsAsync(Key key, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var name = key.Memory[_prefix.Length..];
+        switch (await retries.GetAsync(store, key, reads, cancellationToken))
+        {
+            case ReadOutcome.Found(var values, _):
+                _outage.Note(null);
+                yield return new KeyPart.Values(
+                    name,
+                    [.. values.Select(static value => value.ContentType == NoContentType ? value with { ContentType = null } : value)]
+                );
+                break;
+            case ReadOutcome.Invalid { IsCollection: true }:
+                await foreach (var part in PagesAsync(key, name, cancellationToken))
+                {
+                    yield return part;
+                }
+
+                break;
+            case ReadOutcome.NotFound:
+                break; // deleted since it was listed
+            case var failure:
+                yield return Failed(name, failure);
+                break;
+        }
+    }
+
+    private async IAsyncEnumerable<KeyPart> PagesAsync(
+        Key key,
+        ReadOnlyMemory<byte> name,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var (pager, last, stream) = (default(Pager), default(ElementReadOutcome.Page), new RawStream());
+        do
+        {
+            var outcome = await retries.GetRawPageAsync(store, key, last?.Next, cancellationToken);
+            if (outcome is not ElementReadOutcome.Page page || page.Type != (last ?? page).Type)
+            {
+                if (outcome is not ElementReadOutcome.NotFound || last is not null)
+                {
+                    yield return outcome
+                        is ElementReadOutcome.Page
+                            or ElementReadOutcome.NotFound
+                            or ElementReadOutcome.Invalid { IsWrongType: true }
+                        ? new KeyPart.Broken(name, "The collection was deleted or replaced while it was read: export it again.")
+                        : Failed(name, outcome.AsFailure());
+                }
+
+                yield break;
+            }
+
+            _outage.Note(null);
+            (pager, last) = (pager ?? new Pager(name, page.Type, page.ExpiresAt), page);
+            var elements = page.Type switch
+            {
+                CollectionType.List => page.Elements.Select(static item => item with { Name = default }),
+                CollectionType.Stream => stream.Take(page.Elements),
+                _ => page.Elements,
+            };
+            foreach (var full in pager.Add(elements))
+            {
+                yield return full;
+            }
+        } while (last.Next is not null);
+
+        yield return pager.End(last.Type == CollectionType.Stream ? stream.State() : null);
+    }
+
+    private KeyPart.Broken Failed(ReadOnlyMemory<byte> name, ReadOutcome outcome)
+    {
+        var (sentence, exitCode) = OutcomeSentences.Of(outcome);
+        _outage.Note(exitCode == ExitCode.Unavailable ? sentence : null);
+        return new KeyPart.Broken(name, sentence);
+    }
+}

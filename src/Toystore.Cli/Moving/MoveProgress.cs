@@ -1,0 +1,96 @@
+using Toystore.Cli.Transfer;
+
+namespace Toystore.Cli.Moving;
+
+/// <summary>Runs a move with its progress on the terminal, and prints its report.</summary>
+internal static class MoveProgress
+{
+    private const int NamesShown = 10;
+
+    /// <summary>
+    /// Moves all keys and returns the exit code. The summary, or the JSON, goes to <paramref name="output"/>, also if the move was stopped.
+    /// </summary>
+    public static async Task<int> RunAsync(
+        Terminal terminal,
+        TextWriter output,
+        bool json,
+        IAsyncEnumerable<KeyPart> source,
+        IKeySink sink,
+        MoveReport report,
+        CancellationToken cancellationToken
+    )
+    {
+        var (time, stopped, exitCode) = (TimeProvider.System, default(string), default(int?));
+        var begun = time.GetTimestamp();
+        try
+        {
+            await using (sink)
+            {
+                var work = Mover.RunAsync(source, sink, report, time, cancellationToken);
+                await TransferProgress.ShowAsync(terminal, work, seconds => Describe(report, seconds), cancellationToken);
+            }
+        }
+        catch (IOException e)
+        {
+            (stopped, exitCode) = (e.Message, (e as MoveStoppedException)?.ExitCode ?? ExitCode.Failed);
+        }
+
+        var (tally, leftOut, seconds) = (report.Tally, report.LeftOut, time.GetElapsedTime(begun).TotalSeconds);
+        if (json)
+        {
+            var document = new
+            {
+                Keys = tally.Files,
+                tally.Bytes,
+                tally.Retries,
+                Expired = tally.Skipped,
+                Seconds = seconds,
+                LeftOut = leftOut,
+                report.Remarks,
+                Stopped = stopped,
+            };
+            await output.WriteLineAsync(Json.Text(document));
+        }
+        else
+        {
+            var lines = report.Remarks.Select(remark => Line("Note", remark)).Concat(leftOut.Select(lost => Line("Left out", lost)));
+            foreach (var line in stopped is null ? lines : lines.Append(stopped))
+            {
+                await terminal.Error.WriteLineAsync(line);
+            }
+
+            var expired = tally.Skipped == 0 ? "" : $", {tally.Skipped} expired";
+            var failed = leftOut.Count == 0 ? "" : $", {leftOut.Sum(static lost => lost.Count)} LEFT OUT (named on the error output)";
+            await output.WriteLineAsync(
+                FormattableString.Invariant(
+                    $"{(stopped is null ? "" : "STOPPED after ")}{tally.Files} keys, {Sizes.Bytes(tally.Bytes)} in {Sizes.Time(seconds)} ({tally.Files / Math.Max(0.001, seconds):0} keys/s), {tally.Retries} tried again{expired}{failed}"
+                )
+            );
+        }
+
+        return exitCode ?? (leftOut.Count == 0 ? ExitCode.Done : ExitCode.Failed);
+    }
+
+    private static string Line(string kind, Finding finding)
+    {
+        var names = finding.Names.Take(NamesShown).ToList();
+        var more = finding.Count > names.Count ? $" and {finding.Count - names.Count} more" : "";
+        return $"{kind} ({finding.Count}): {finding.Reason}{(names.Count == 0 ? "" : $"\n  {string.Join(", ", names)}{more}")}";
+    }
+
+    private static (double? Part, string Text) Describe(MoveReport report, double seconds)
+    {
+        if (report.Checked is { } part)
+        {
+            return (part, FormattableString.Invariant($"Checking the file: {part:P0}"));
+        }
+
+        var (tally, all, leftOut) = (report.Tally, report.KeysExpected, report.LeftOut.Sum(static lost => lost.Count));
+        return (
+            (tally.Files + tally.Skipped) / (double?)(all is 0 ? 1 : all),
+            FormattableString.Invariant(
+                $"{tally.Files:N0}{(all is null ? "" : $" of {all:N0}")} keys, {Sizes.Bytes(tally.Bytes)}, {tally.Files / seconds:N0} keys/s, {Sizes.Bytes(tally.Bytes / seconds)}/s, {tally.Retries:N0} tried again, {leftOut:N0} left out"
+            )
+        );
+    }
+}

@@ -1,0 +1,90 @@
+using Toystore.Cli.Transfer;
+using Toystore.Client;
+using Toystore.Core;
+
+namespace Toystore.Cli.Moving;
+
+/// <summary>
+/// The account of a move: how many keys arrived, and what did not, by reason. Sources and sinks write it from many tasks. It stays small
+/// even if millions of keys fail: it keeps 100 reasons, and 1000 names for each, and counts the rest.
+/// </summary>
+internal sealed class MoveReport
+{
+    /// <summary>The reason for a hash whose fields expire one by one, as Redis allows from 7.4 on.</summary>
+    public const string FieldsExpire =
+        "Toystore has no expiry for single fields of a hash. These hashes are imported, and their fields stay.";
+
+    /// <summary>The reason for a library of functions.</summary>
+    public const string Functions = "Toystore has no functions (FUNCTION LOAD). Call the code of these libraries with EVAL.";
+
+    private const int ReasonsMax = 100;
+    private const int NamesMax = 1000;
+    private const int NameBytesMax = 200;
+
+    private readonly Lock _lock = new(); // guards the two lists, and the findings in them
+    private readonly List<Finding> _leftOut = [];
+    private readonly List<Finding> _remarks = [];
+
+    /// <summary>The keys that arrived (as files), their bytes, the retries, and the keys that had expired (as skipped).</summary>
+    public Tally Tally { get; } = new();
+
+    /// <summary>The number of keys that the source has; null if that is unknown.</summary>
+    public long? KeysExpected { get; set; }
+
+    /// <summary>The part of a file that has been checked, 0 to 1; null unless a file is being checked.</summary>
+    public double? Checked { get; set; }
+
+    /// <summary>The keys, and parts of keys, that did not arrive. Any of them makes the exit code 1.</summary>
+    public IReadOnlyList<Finding> LeftOut => Copy(_leftOut);
+
+    /// <summary>The differences that the user has chosen with the destination, such as content types that Redis has no place for.</summary>
+    public IReadOnlyList<Finding> Remarks => Copy(_remarks);
+
+    /// <summary>Returns the reason for a key of a type that a module of Redis has defined.</summary>
+    public static string ModuleType(string type) => $"Toystore has no type {type}, which is that of a module.";
+
+    /// <summary>Returns the reason for the keys of a database that was not chosen.</summary>
+    public static string OtherDatabase(long number) =>
+        $"Toystore has one database, and these keys are in database {number}. Import it with --db {number} --prefix db{number}:";
+
+    /// <summary>Counts something that did not arrive. <paramref name="name"/> is null if it is not known.</summary>
+    public void LeaveOut(string reason, ReadOnlyMemory<byte>? name, long count = 1) => Add(_leftOut, reason, name, count);
+
+    /// <summary>Counts one of the <see cref="Remarks"/>. <paramref name="name"/> is null if it is about no key.</summary>
+    public void Remark(string reason, ReadOnlyMemory<byte>? name = null) => Add(_remarks, reason, name, 1);
+
+    private void Add(List<Finding> findings, string reason, ReadOnlyMemory<byte>? name, long count)
+    {
+        lock (_lock)
+        {
+            var index = findings.FindIndex(finding => finding.Reason == reason);
+            if (index < 0 && findings.Count <= ReasonsMax)
+            {
+                findings.Add(new Finding(findings.Count < ReasonsMax ? reason : "For further reasons.", 0, []));
+            }
+
+            index = index < 0 ? findings.Count - 1 : index;
+            findings[index] = findings[index] with { Count = findings[index].Count + count };
+            if (name is { } bytes && findings[index].Names.Count < NamesMax)
+            {
+                findings[index].Names.Add(Show(bytes));
+            }
+        }
+    }
+
+    private List<Finding> Copy(List<Finding> findings)
+    {
+        lock (_lock)
+        {
+            return [.. findings.Select(static finding => finding with { Names = [.. finding.Names] })];
+        }
+    }
+
+    private static string Show(ReadOnlyMemory<byte> name) =>
+        Key.TryCreate(name, out var key) ? KeyArgument.Show(key, encoded: false, out _)
+        : name.IsEmpty ? "\"\""
+        : KeyPath.Encode(name.Span[..NameBytesMax]) + "...";
+}
+
+/// <summary>One reason in a <see cref="MoveReport"/>, how often it held, and the names of the first keys for which it did.</summary>
+internal sealed record Finding(string Reason, long Count, List<string> Names);

@@ -1,0 +1,62 @@
+using Toystore.Storage;
+
+namespace Toystore.Cli.Moving;
+
+/// <summary>A file that is written under another name, and replaces the one before only when it is whole and on the disk.</summary>
+internal sealed class NewFile : IDisposable
+{
+    private readonly string _path;
+    private readonly string _temporary;
+
+    /// <summary>Begins the file. It gets the permissions of the one that it will replace.</summary>
+    /// <exception cref="UsageException">The path is a directory, or lies in none.</exception>
+    public NewFile(string path)
+    {
+        _path = Path.GetFullPath(path);
+        var directory = Path.GetDirectoryName(_path);
+        if (Directory.Exists(_path) || !Directory.Exists(directory))
+        {
+            throw new UsageException($"{_path} cannot be written: name a file in a directory that is there.");
+        }
+
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            BufferSize = 1 << 16,
+        };
+        if (!OperatingSystem.IsWindows() && File.Exists(_path))
+        {
+            options.UnixCreateMode = File.GetUnixFileMode(_path);
+        }
+
+        _temporary = Path.Combine(directory, $".toystore-{Seeds.NewGuid():N}.tmp");
+        Stream = new FileStream(_temporary, options);
+    }
+
+    /// <summary>The content, which can also be read and cut.</summary>
+    public FileStream Stream { get; }
+
+    /// <summary>Syncs the file, gives it its name, and syncs that.</summary>
+    public void Commit()
+    {
+        Stream.Flush(flushToDisk: true);
+        Stream.Dispose();
+        File.Move(_temporary, _path, overwrite: true);
+        DurableFile.SyncAll(Path.GetDirectoryName(_path)!);
+    }
+
+    /// <summary>Deletes the file, unless it was committed.</summary>
+    public void Dispose()
+    {
+        File.Delete(_temporary);
+        try
+        {
+            Stream.Dispose();
+        }
+        catch (IOException)
+        {
+            // The disk is full: the write that found that has said so, and nobody wants the bytes in the buffer.
+        }
+    }
+}

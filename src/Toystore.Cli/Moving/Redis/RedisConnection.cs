@@ -1,0 +1,240 @@
+using System.CommandLine;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using StackExchange.Redis;
+using Toystore.Client;
+
+namespace Toystore.Cli.Moving.Redis;
+
+/// <summary>
+/// A connection to one database of a Redis server, or to all nodes of a Redis Cluster. Requests that are made without waiting for each
+/// other go as a pipeline. An error of the server is a <see cref="RedisServerException"/>; a lost connection stops the move.
+/// </summary>
+internal sealed class RedisConnection : IAsyncDisposable
+{
+    private const int ConnectMilliseconds = 10_000;
+    private const int ReplyMilliseconds = 60_000;
+
+    private readonly ConnectionMultiplexer _connection;
+    private readonly RedisAddress _address;
+    private readonly IDatabase _database;
+
+    private RedisConnection(ConnectionMultiplexer connection, RedisAddress address) =>
+        (_connection, _address, _database) = (connection, address, connection.GetDatabase(address.Database ?? 0));
+
+    /// <summary>The number of the database.</summary>
+    public int Database => _database.Database;
+
+    /// <summary>The servers that have the keys: the one that was named, or the masters of its cluster.</summary>
+    public IReadOnlyList<IServer> Servers { get; private set; } = [];
+
+    /// <summary>Creates <c>--redis-ca</c>.</summary>
+    public static Option<string?> AuthorityOption() =>
+        new("--redis-ca") { Description = "Behind rediss://, also believe a certificate of this authority, in PEM.", HelpName = "FILE" };
+
+    /// <summary>Connects and logs in.</summary>
+    /// <param name="address">The server.</param>
+    /// <param name="authority">The file with the certificate of the authority to believe; null for those that the system knows.</param>
+    /// <param name="cluster">The cluster at the other end of the move.</param>
+    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <exception cref="UsageException">The login or the address is refused, or the server is a node of the cluster itself.</exception>
+    /// <exception cref="ClusterUnreachableException">The server does not answer.</exception>
+    public static async Task<RedisConnection> OpenAsync(
+        RedisAddress address,
+        string? authority,
+        IClusterView cluster,
+        CancellationToken cancellationToken
+    )
+    {
+        RedisConnection connection;
+        try
+        {
+            connection = new(await ConnectionMultiplexer.ConnectAsync(OptionsOf(address, authority)).WaitAsync(cancellationToken), address);
+        }
+        catch (RedisException e)
+        {
+            throw Refusal(address, e);
+        }
+
+        try
+        {
+            var named = connection._connection.GetServer(address.Host, address.Port);
+            await connection.CheckLoginAsync(named);
+            connection.Servers = await connection.FindServersAsync(named, cluster, cancellationToken);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the reason for a key whose request the server has answered with an error.</summary>
+    public static string ReasonOf(RedisServerException error) => $"Redis says: {error.Message.TrimEnd('.')}.";
+
+    /// <summary>Returns a key as an argument, by which a request finds its node in a Redis Cluster.</summary>
+    public static object KeyOf(ReadOnlyMemory<byte> name) => (RedisKey)name.ToArray();
+
+    /// <summary>Sends a request. Its arguments are keys, texts, numbers and bytes.</summary>
+    public Task<RedisResult> AskAsync(string command, params IEnumerable<object> arguments) =>
+        GuardAsync(() =>
+            _database.ExecuteAsync(
+                command,
+                [.. arguments.Select(static each => each is ReadOnlyMemory<byte> bytes ? (RedisValue)bytes : each)],
+                CommandFlags.None
+            )
+        );
+
+    /// <summary>Sends a request without a key to one of <see cref="Servers"/>.</summary>
+    public Task<RedisResult> AskAsync(IServer server, string command, params object[] arguments) =>
+        GuardAsync(() => server.ExecuteAsync(Database, command, arguments));
+
+    /// <summary>Returns a section of <c>INFO</c>; null if the server refuses it.</summary>
+    public async Task<string?> InfoAsync(IServer server, string section)
+    {
+        try
+        {
+            return (string?)await AskAsync(server, "INFO", section);
+        }
+        catch (RedisServerException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _connection.DisposeAsync();
+
+    private static ConfigurationOptions OptionsOf(RedisAddress address, string? authority)
+    {
+        var options = new ConfigurationOptions
+        {
+            EndPoints = { { address.Host, address.Port } },
+            User = address.User,
+            Password = address.Password,
+            Ssl = address.UsesTls,
+            Protocol = RedisProtocol.Resp2,
+            CommandMap = CommandMap.Create(["SUBSCRIBE"], available: false), // saves a second connection
+            AllowAdmin = true, // for INFO
+            ConnectRetry = 1,
+            ConnectTimeout = ConnectMilliseconds,
+            AsyncTimeout = ReplyMilliseconds,
+            BacklogPolicy = BacklogPolicy.FailFast,
+            IncludeDetailInExceptions = false,
+            TieBreaker = "",
+            ConfigurationChannel = "",
+        };
+        try
+        {
+            if (authority is not null)
+            {
+                options.TrustIssuer(address.UsesTls ? authority : throw new UsageException("--redis-ca is for TLS: write rediss://."));
+            }
+        }
+        catch (Exception e) when (e is CryptographicException or IOException)
+        {
+            throw new UsageException($"--redis-ca {authority}: {e.Message}");
+        }
+
+        return options;
+    }
+
+    private static Exception Refusal(RedisAddress address, RedisException e) =>
+        e is RedisServerException
+        || (
+            e.ToString() is var text
+            && (text.Contains("WRONGPASS", StringComparison.Ordinal) || text.Contains("NOAUTH", StringComparison.Ordinal))
+        )
+            ? new UsageException(
+                $"Redis at {address} refuses the login. Name the user, if any, in the address (redis://USER@{address}), and put the password, if any, into {RedisAddress.PasswordVariable}."
+            )
+        : e.InnerException is AuthenticationException or { InnerException: AuthenticationException }
+            ? new UsageException(
+                $"TLS with Redis at {address} failed. If an authority of your own signed its certificate, name it with --redis-ca."
+            )
+        : new ClusterUnreachableException(
+            $"Redis at {address} does not answer. Check the address, whether it wants TLS (rediss://) or not (redis://), and that the user may PING and ECHO."
+        );
+
+    // The library logs in and selects by itself, but goes on if that is refused: as the default user, or in database 0.
+    private async Task CheckLoginAsync(IServer named)
+    {
+        try
+        {
+            if (_address.Password is { } password)
+            {
+                await named.ExecuteAsync("AUTH", _address.User is { } user ? [user, password] : [password]);
+            }
+        }
+        catch (RedisException e)
+        {
+            throw Refusal(_address, e);
+        }
+
+        try
+        {
+            await (Database == 0 ? Task.CompletedTask : named.ExecuteAsync(Database, "SELECT", [Database]));
+        }
+        catch (Exception e) when (e is RedisException or RedisCommandException)
+        {
+            throw new UsageException($"Redis at {_address} has no database {Database}, or does not let this user SELECT it.");
+        }
+    }
+
+    private async Task<IReadOnlyList<IServer>> FindServersAsync(IServer named, IClusterView cluster, CancellationToken cancellationToken)
+    {
+        var about = await InfoAsync(named, "server") ?? "";
+        if (about.Contains("toystore_version:", StringComparison.Ordinal))
+        {
+            // The first page of a collection would replace the rest that is still to be read.
+            return await IsOfAsync(cluster, cancellationToken)
+                ? throw new UsageException($"{_address} is a node of this very cluster. Name the other cluster with --node.")
+                : [named]; // every node lists all keys
+        }
+
+        if (named.ServerType != ServerType.Cluster && !about.Contains("_mode:cluster", StringComparison.Ordinal))
+        {
+            return [named];
+        }
+
+        var masters = named.ClusterConfiguration?.Nodes.Where(static node => node is { IsReplica: false, Slots.Count: > 0 }).ToList();
+        return masters is { Count: > 0 }
+            ? [.. masters.Select(node => _connection.GetServer(node.EndPoint!))]
+            : throw new UsageException($"{_address} is a node of a Redis Cluster, and does not name its masters. Allow the user +cluster.");
+    }
+
+    private async Task<bool> IsOfAsync(IClusterView cluster, CancellationToken cancellationToken)
+    {
+        var doors = _connection.GetEndPoints().Select(EndPointCollection.ToString).ToList();
+        try
+        {
+            return (await cluster.StatusAsync(cancellationToken)).Members.Any(member => doors.Contains(member.Redis!));
+        }
+        catch (ClusterUnreachableException)
+        {
+            return false; // this user may not ask for the status, or the cluster is away, which the move will say
+        }
+    }
+
+    private async Task<RedisResult> GuardAsync(Func<Task<RedisResult>> request)
+    {
+        try
+        {
+            return await request();
+        }
+        catch (Exception e) when (e is RedisConnectionException or RedisTimeoutException or RedisCommandException)
+        {
+            var why = e.Message.Split([';', ','])[0]; // the rest is for programmers who use the library
+            throw _connection.GetServers().All(static server => server is { IsConnected: true, IsReplica: true })
+                ? new MoveStoppedException(
+                    $"Redis at {_address} is a replica, and does not take this ({why}). Name its master.",
+                    ExitCode.Failed
+                )
+                : new MoveStoppedException(
+                    $"Redis at {_address} has stopped answering ({why}). Run the command again.",
+                    ExitCode.Unavailable
+                );
+        }
+    }
+}

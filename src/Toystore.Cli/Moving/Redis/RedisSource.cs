@@ -1,0 +1,195 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using StackExchange.Redis;
+using Toystore.Core;
+
+namespace Toystore.Cli.Moving.Redis;
+
+/// <summary>
+/// Reads the keys of a running Redis with <c>SCAN</c>, 64 of them at a time. It sends only commands that read. <c>DUMP</c> would take a key
+/// in one step, but whole, however large it is, and in a form that changes with the releases of Redis.
+/// </summary>
+internal sealed partial class RedisSource(RedisConnection redis, MoveReport report, TimeProvider time)
+{
+    private const int KeysAhead = 64;
+    private const int BytesAhead = 256 << 10; // a longer string is read when its turn has come
+
+    private bool _hasExpiryTimes;
+    private bool _hasFieldExpiry;
+
+    /// <summary>Returns the parts of all keys.</summary>
+    /// <exception cref="MoveStoppedException">The server is gone, or refuses <c>SCAN</c>.</exception>
+    public IAsyncEnumerable<KeyPart> ReadAsync(CancellationToken cancellationToken) =>
+        ReadAhead.Of(NamesAsync(cancellationToken).Select(GuardedAsync), KeysAhead);
+
+    private async IAsyncEnumerable<byte[]> NamesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var servers = redis.Servers;
+        (_hasExpiryTimes, _hasFieldExpiry) = (await KnowsAsync(servers[0], "PEXPIRETIME"), await KnowsAsync(servers[0], "HPTTL"));
+        await NoteFunctionsAsync(servers[0]);
+        foreach (var server in servers)
+        {
+            await NoteDatabasesAsync(server);
+        }
+
+        foreach (var server in servers)
+        {
+            var cursor = "0";
+            do
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var page = await ScanAsync(server, cursor);
+                foreach (var name in (byte[][])page[1]!)
+                {
+                    yield return name;
+                }
+
+                cursor = (string)page[0]!;
+            } while (cursor != "0");
+        }
+    }
+
+    private async Task<RedisResult> ScanAsync(IServer server, string cursor)
+    {
+        try
+        {
+            return await redis.AskAsync(server, "SCAN", cursor, "COUNT", 1000);
+        }
+        catch (RedisServerException e)
+        {
+            throw new MoveStoppedException($"The keys could not all be listed. {RedisConnection.ReasonOf(e)}", ExitCode.Failed);
+        }
+    }
+
+    // Without arguments a command does nothing, and the error tells whether the server has it.
+    private async Task<bool> KnowsAsync(IServer server, string command)
+    {
+        try
+        {
+            await redis.AskAsync(server, command);
+            return true;
+        }
+        catch (RedisServerException e)
+        {
+            return !IsUnknown(e);
+        }
+    }
+
+    private async Task NoteFunctionsAsync(IServer server)
+    {
+        try
+        {
+            foreach (var library in (RedisResult[])(await redis.AskAsync(server, "FUNCTION", "LIST"))!)
+            {
+                report.LeaveOut(MoveReport.Functions, (byte[])library.ToDictionary()["library_name"]!);
+            }
+        }
+        catch (RedisServerException e)
+        {
+            if (!IsUnknown(e))
+            {
+                report.Remark("Redis refuses FUNCTION LIST, so it is unknown whether it has functions. Toystore has none.");
+            }
+        }
+    }
+
+    private async Task NoteDatabasesAsync(IServer server)
+    {
+        if (await redis.InfoAsync(server, "keyspace") is not { } keyspace)
+        {
+            report.Remark("Redis refuses INFO, so it is unknown whether other databases, or other nodes of a cluster, have keys too.");
+            return;
+        }
+
+        foreach (Match line in DatabaseLine().Matches(keyspace))
+        {
+            var (number, keys) = (Number(line.Groups[1]), Number(line.Groups[2]));
+            if (number == redis.Database)
+            {
+                report.KeysExpected = (report.KeysExpected ?? 0) + keys;
+            }
+            else
+            {
+                report.LeaveOut(MoveReport.OtherDatabase(number), null, keys);
+            }
+        }
+
+        static long Number(Group digits) => long.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
+    }
+
+    // An error of the server ends its key, and not the move.
+    private async IAsyncEnumerable<KeyPart?> GuardedAsync(byte[] name)
+    {
+        await using var parts = PartsAsync(name).GetAsyncEnumerator();
+        KeyPart.Broken? broken = null;
+        while (await MoveNextAsync())
+        {
+            yield return parts.Current;
+        }
+
+        yield return broken;
+
+        async ValueTask<bool> MoveNextAsync()
+        {
+            try
+            {
+                return await parts.MoveNextAsync();
+            }
+            catch (RedisServerException e)
+            {
+                broken = new KeyPart.Broken(name, RedisConnection.ReasonOf(e));
+                return false;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<KeyPart?> PartsAsync(byte[] name)
+    {
+        var key = RedisConnection.KeyOf(name);
+        var type = (string)(await redis.AskAsync("TYPE", key))!;
+        if (type == "string")
+        {
+            var (value, expiry) = await WithExpiryAsync(redis.AskAsync("GETRANGE", key, 0, BytesAhead), key);
+            if ((byte[])value! is { Length: 0 or > BytesAhead }) // the range of a key that is gone is empty, too
+            {
+                yield return null;
+                (value, expiry) = await WithExpiryAsync(redis.AskAsync("GET", key), key);
+            }
+
+            yield return value.IsNull ? null : new KeyPart.Values(name, [new Value((byte[])value!, null, expiry)]);
+        }
+        else if (Enum.GetValues<CollectionType>().Where(each => each.JsonName() == type).ToList() is [var known])
+        {
+            var expiry = await ExpiryAsync(key);
+            await foreach (var part in new RedisCollection(redis, name, known, _hasFieldExpiry, report, time).ReadAsync(expiry))
+            {
+                yield return part;
+            }
+        }
+        else if (type != "none")
+        {
+            yield return new KeyPart.Broken(name, MoveReport.ModuleType(type));
+        }
+    }
+
+    private async Task<(RedisResult Reply, DateTimeOffset? ExpiresAt)> WithExpiryAsync(Task<RedisResult> read, object key)
+    {
+        var expiry = ExpiryAsync(key); // in the same pipeline
+        return (await read, await expiry);
+    }
+
+    // A key that is gone by now counts as expired: what was read of it must not stay for ever.
+    private async Task<DateTimeOffset?> ExpiryAsync(object key)
+    {
+        var milliseconds = (long)await redis.AskAsync(_hasExpiryTimes ? "PEXPIRETIME" : "PTTL", key);
+        return milliseconds == -1 ? null
+            : milliseconds < 0 ? DateTimeOffset.UnixEpoch
+            : new UnixTime(milliseconds + (_hasExpiryTimes ? 0 : time.GetUtcNow().ToUnixTimeMilliseconds())).ToDateTimeOffset();
+    }
+
+    private static bool IsUnknown(RedisServerException error) => error.Message.Contains("unknown", StringComparison.OrdinalIgnoreCase);
+
+    [GeneratedRegex(@"^db([0-9]{1,9}):keys=([1-9][0-9]{0,17})", RegexOptions.Multiline)]
+    private static partial Regex DatabaseLine();
+}
