@@ -1,0 +1,89 @@
+using System.Text.Json;
+using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Redis;
+
+namespace Toystore.EndToEnd;
+
+/// <summary>Keys of a real redis-server, into a cluster and out again.</summary>
+public sealed class MovingTests : RealProcessTests
+{
+    [Fact]
+    public async Task Every_type_moves_in_from_Redis_and_its_file_and_out_again()
+    {
+        var starting = StartClusterAsync(new ClusterShape(1) { Durability = "os", Token = "0123456789abcdef0123456789abcdef" });
+        var (port, redis) = await RedisAsync("--enable-debug-command", "yes");
+        using var source = redis;
+        RedisContents.Fill(source);
+        var encodings = RedisContents.Keys(source).Select(key => source.Ask("OBJECT", "ENCODING", key).Split("\r\n")[1]);
+        Assert.Equal(RedisContents.Encodings, encodings.Distinct().Order());
+        source.Ask("SAVE");
+        var expected = RedisContents.Of(source);
+        var node = (await starting)[1];
+        using var store = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
+        store.Ask("AUTH", node.Token!);
+
+        var stranger = (await ToystoreAsync("import", Path.Combine(Root, "dump.rdb"), "--node", node.HttpAddress)).Expect(2);
+        Assert.StartsWith("STOPPED after 0 keys", stranger.Output, StringComparison.Ordinal);
+
+        (await node.RunAsync("import", Path.Combine(Root, "dump.rdb"), "--prefix", "file:")).Expect(0);
+        Assert.Equal(expected, RedisContents.Of(store, "file:"));
+
+        // Over what is there, with more in it.
+        store.Ask("RPUSH", "file:list:large", "more");
+        store.Ask("SET", "file:set:16", "another type");
+        (await node.RunAsync("import", $"redis://127.0.0.1:{port}", "--prefix", "file:")).Expect(0);
+        Assert.Equal(expected, RedisContents.Of(store, "file:"));
+
+        var lines = Path.Combine(Root, "keys.jsonl");
+        (await node.RunAsync("export", "--to", lines, "--prefix", "file:")).Expect(0);
+        Assert.Equal(expected.Count, File.ReadLines(lines).Count());
+        (await node.RunAsync("import", lines, "--prefix", "lines:")).Expect(0);
+
+        (await node.RunAsync("export", "--to", Path.Combine(Root, "out.rdb"), "--prefix", "lines:")).Expect(0);
+        var (otherPort, other) = await RedisAsync("--dbfilename", "out.rdb", "--sanitize-dump-payload", "yes");
+        using var target = other;
+        Assert.Equal(expected, RedisContents.Of(target));
+
+        target.Ask("DEL", "stream:new", "hash:large", "large");
+        (await node.RunAsync("export", "--to", $"redis://127.0.0.1:{otherPort}", "--prefix", "file:")).Expect(0);
+        Assert.Equal(RedisContents.Of(source, "", "seen-time"), RedisContents.Of(target, "", "seen-time"));
+
+        Assert.Equal(source.Ask("PFCOUNT", "dense", "sparse"), store.Ask("PFCOUNT", "file:dense", "file:sparse"));
+    }
+
+    [Fact]
+    public async Task What_Toystore_lacks_or_refuses_is_counted_and_named()
+    {
+        var starting = StartClusterAsync(new ClusterShape(1) { Durability = "os", ValueLimit = 4096 });
+        var (port, redis) = await RedisAsync("--databases", "2", "--requirepass", "p@ss");
+        using var source = redis;
+        source.Ask("AUTH", "p@ss");
+        source.Ask("MSET", "fine", "1", "", "no name", "large", new string('x', 5000));
+        source.Ask("FUNCTION", "LOAD", "#!lua name=carts\nredis.register_function('one', function() return 1 end)");
+        source.Ask("SELECT", "1");
+        source.Ask("MSET", "elsewhere", "1", "too", "2");
+        source.Ask("SAVE");
+        var node = (await starting)[1];
+
+        foreach (var from in (string[])[$"redis://:p%40ss@127.0.0.1:{port}", Path.Combine(Root, "dump.rdb")])
+        {
+            using var report = JsonDocument.Parse((await node.RunAsync("import", from, "--json")).Expect(1).Output);
+            var leftOut = report.RootElement.GetProperty("leftOut").EnumerateArray().ToList();
+            var names = leftOut.SelectMany(lost => lost.GetProperty("names").EnumerateArray()).Select(name => name.GetString());
+            Assert.Equal(1, report.RootElement.GetProperty("keys").GetInt32());
+            Assert.Equal([1, 1, 1, 2], leftOut.Select(lost => lost.GetProperty("count").GetInt32()).Order());
+            Assert.Equal(["\"\"", "carts", "large"], names.Except(["elsewhere", "too"]).Order(StringComparer.Ordinal));
+        }
+
+        source.Ask("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@all", "-select");
+        var refused = (await node.RunAsync("import", $"redis://reader:secret@127.0.0.1:{port}/1")).Expect(2);
+        Assert.Contains("SELECT", refused.Error, StringComparison.Ordinal); // and not the keys of database 0 in its place
+    }
+
+    private async Task<(int Port, RawRedis Redis)> RedisAsync(params string[] settings)
+    {
+        var port = FreePorts.Take(1)[0];
+        Keep(await RealRedis.StartAsync(port, Root, Cancel, settings));
+        return (port, await RawRedis.ConnectAsync(port, Cancel));
+    }
+}
