@@ -9,7 +9,8 @@ namespace Toystore;
 
 /// <summary>A key as a backup has it: its versions, or a part of its collection. An entry with neither is bare.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Versions">The versions, oldest first. Null stands for a delete, which hides the earlier ones where the last write wins.</param>
+/// <param name="Versions">The versions, oldest first. Null stands for a delete, which hides the earlier ones where the last write
+/// wins.</param>
 /// <param name="Part">The part of the collection.</param>
 internal sealed record BackupEntry(Key Key, Value?[] Versions, CollectionPart? Part = null)
 {

@@ -101,7 +101,8 @@ internal enum RestoreMode
 
 /// <summary>Entries to restore. A bare one deletes its key.</summary>
 /// <param name="Id">The id of the restore, by which its writes are recognized.</param>
-/// <param name="Begun">The time at which the restore first began, by the cluster's clock. Keys that were written later stay as they are.</param>
+/// <param name="Begun">The time at which the restore first began, by the cluster's clock. Keys that were written later stay as they
+/// are.</param>
 /// <param name="Mode">The fate of keys that have a value.</param>
 /// <param name="IsDryRun">True to write nothing.</param>
 internal sealed record RestoreBatch(Guid Id, DateTimeOffset Begun, RestoreMode Mode, bool IsDryRun) : WithEntries;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using StackExchange.Redis;
+using Toystore.Client;
 using Toystore.Core.Placement;
 using Toystore.EndToEnd.Processes;
 
@@ -69,7 +70,7 @@ public sealed class BackupTests : RealProcessTests
         );
     }
 
-    private static async Task LoadAsync(IToystore store, ConcurrentQueue<int> done, CancellationToken ending)
+    private static async Task LoadAsync(ToystoreHttpClient store, ConcurrentQueue<int> done, CancellationToken ending)
     {
         for (var key = 0; !ending.IsCancellationRequested; key++)
         {
@@ -85,7 +86,7 @@ public sealed class BackupTests : RealProcessTests
         }
     }
 
-    private static async Task<List<string>> ValuesAsync(IToystore store, string key) =>
+    private static async Task<List<string>> ValuesAsync(ToystoreHttpClient store, string key) =>
         [
             .. Assert
                 .IsType<ReadOutcome.Found>(await store.GetAsync(key, new() { Policy = ConflictPolicy.Siblings }, Cancel))

@@ -40,7 +40,9 @@ internal static class BackupTexts
             + (ranges.Skip(RangesMax).Sum(static range => range.Count()) is > 0 and var more ? $" and {Sizes.Count(more)} more" : "");
     }
 
-    /// <summary>Returns a line for each outcome of a restore, with examples for all in a dry run, and otherwise for those that need a look.</summary>
+    /// <summary>
+    /// Returns a line for each outcome of a restore, with examples for all in a dry run, and otherwise for those that need a look.
+    /// </summary>
     public static IEnumerable<string> Outcomes(RestoreState state, bool isDryRun) =>
         state
             .Counts.OrderBy(static count => count.Key)

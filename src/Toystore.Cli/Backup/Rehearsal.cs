@@ -7,7 +7,9 @@ using Toystore.Node.Backup;
 
 namespace Toystore.Cli.Backup;
 
-/// <summary>Restores a backup into a cluster of one, inside this process and in a temporary directory, and compares the result with it.</summary>
+/// <summary>
+/// Restores a backup into a cluster of one, inside this process and in a temporary directory, and compares the result with it.
+/// </summary>
 internal static class Rehearsal
 {
     /// <summary>Rehearses. Returns the restore, and the sentences about keys that are not as in the backup.</summary>

@@ -6,7 +6,9 @@ using Toystore.Node.Backup;
 
 namespace Toystore.Cli.Commands;
 
-/// <summary><c>toystore backup list</c>, <c>verify</c>, <c>prune</c> and <c>remove</c>: the commands that need a place and no cluster.</summary>
+/// <summary>
+/// <c>toystore backup list</c>, <c>verify</c>, <c>prune</c> and <c>remove</c>: the commands that need a place and no cluster.
+/// </summary>
 internal static class BackupPlaceCommands
 {
     public static Command List(SharedOptions shared, Terminal terminal)

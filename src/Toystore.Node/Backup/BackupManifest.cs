@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Toystore.Node.Backup;
 
-/// <summary>The file that makes a backup one: what it is of, and where its rows are. That of an unfinished run has the rows of its base.</summary>
+/// <summary>
+/// The file that makes a backup one: what it is of, and where its rows are. That of an unfinished run has the rows of its base.
+/// </summary>
 /// <param name="Id">The id, which begins with the time.</param>
 /// <param name="Level">The level of the cluster.</param>
 /// <param name="Policies">The conflict policies of the cluster.</param>
@@ -56,7 +58,8 @@ internal sealed record RowNote(
 /// <summary>A slot that may lack acknowledged writes.</summary>
 /// <param name="Slot">The slot.</param>
 /// <param name="Reason">The reason.</param>
-/// <param name="AsOf">The time of the earlier backup that its content is taken from, since nobody could read it; null if it was read.</param>
+/// <param name="AsOf">The time of the earlier backup that its content is taken from, since nobody could read it; null if it was
+/// read.</param>
 internal sealed record SlotDoubt(int Slot, string Reason, DateTimeOffset? AsOf);
 
 /// <summary>The files that nothing names, with the time at which each was first found so.</summary>

@@ -5,9 +5,9 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// Makes a node's own backups. Nodes agree through the place alone: one that finds the newest backup too old, and no run that goes on, makes
-/// the next, or takes up the run that another one has left. Each waits a little longer than the member before it. Two runs at once are only
-/// two backups.
+/// Makes a node's own backups. Nodes agree through the place alone: one that finds the newest backup too old, and no run that goes on,
+/// makes the next, or takes up the run that another one has left. Each waits a little longer than the member before it. Two runs at once
+/// are only two backups.
 /// </summary>
 /// <param name="options">The options.</param>
 /// <param name="archive">The backups of the cluster at their place.</param>

@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Commands;
 using Toystore.Node.Healing;
 using Toystore.Node.Requests;
@@ -14,13 +13,15 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     private const int CostOfRead = 200;
     private const int CostOfWrite = 2000;
 
-    // The number of entries that are restored at a time. Clients wait behind them.
-    private const int AtOnceAlone = 256;
-    private const int AtOnceBesideClients = 4;
+    private const int HoweverBusy = 512 << 10;
+    private const int EntriesAtOnceMax = 256;
 
-    private readonly HealingPace _pace = new(parts.Time, parts.Foreground);
+    private readonly HealingPace _pace = new(parts.Time, parts.Foreground, HoweverBusy);
     private readonly SlotSurvey _survey = new(parts, local);
     private readonly KeyRestorer _restorer = new(parts, coordinator, commands);
+
+    // Clients wait behind one piece of work, so that is as much as the pace allows in a hundredth of a second.
+    private double BytesAtOnce => _pace.BytesPerSecond / 100;
 
     /// <inheritdoc/>
     public Task<BackupState> BackupStateAsync(CancellationToken cancellationToken)
@@ -41,8 +42,14 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     public async Task<SlotPage> ReadSlotsAsync(SlotQuery query, CancellationToken cancellationToken)
     {
         RequireReady();
-        var page = await _survey.ReadAsync(query, cancellationToken);
-        await _pace.SpendAsync(page.Entries.Sum(static entry => entry.Bytes + CostOfRead), cancellationToken);
+        var bytes = BytesAtOnce;
+        var page = await _survey.ReadAsync(query, bytes, cancellationToken);
+
+        // A page may be full of records that show nothing.
+        await SpendAsync(
+            Math.Max(page.Next is null ? 0 : (long)bytes, page.Entries.Sum(static entry => entry.Bytes + CostOfRead)),
+            cancellationToken
+        );
         return page;
     }
 
@@ -82,7 +89,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
             [],
             new CollectionPart(page.Type, page.ExpiresAt, page.Elements, query.After is null, page.Next is null)
         );
-        await _pace.SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
+        await SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
         return new PartPage(page.Next, doubt) { Entries = [entry] };
     }
 
@@ -100,14 +107,14 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
         Array.Fill(answer.Outcomes, (byte)Restored.Again);
         for (var next = 0; next < batch.Entries.Count && !until.HasPassed(parts.Time); )
         {
-            var some = batch.Entries.Skip(next).Take(parts.Foreground.IsAlone ? AtOnceAlone : AtOnceBesideClients).ToList();
+            var some = batch.Entries.Skip(next).Take((int)Math.Clamp(BytesAtOnce / CostOfWrite, 1, EntriesAtOnceMax)).ToList();
             foreach (var (outcome, problem) in await Task.WhenAll(some.Select(entry => _restorer.RestoreAsync(batch, entry))))
             {
                 _ = problem is not null && answer.Problems.TryAdd(next, problem);
                 answer.Outcomes[next++] = (byte)outcome;
             }
 
-            await _pace.SpendAsync(
+            await SpendAsync(
                 some.Sum(static entry => entry.Bytes + CostOfWrite + (CostOfRead * (entry.Part?.Elements.Count ?? 0))),
                 cancellationToken
             );
@@ -115,6 +122,10 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
 
         return answer;
     }
+
+    // The pause for a large value must not outlast its caller's timeout.
+    private ValueTask SpendAsync(long bytes, CancellationToken cancellationToken) =>
+        _pace.SpendAsync(Math.Min(bytes, 8 * HoweverBusy), cancellationToken);
 
     private void RequireReady()
     {

@@ -7,7 +7,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Storage;
 
 namespace Toystore.Node.Backup;
 

@@ -35,7 +35,9 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// <summary>The slots that were left out in whole or in part, since the backup is damaged.</summary>
     public SortedSet<int> DamagedSlots { get; set; } = [];
 
-    /// <summary>The slots in which an exact restore may have left keys, since the backup or the cluster could not tell all of theirs.</summary>
+    /// <summary>
+    /// The slots in which an exact restore may have left keys, since the backup or the cluster could not tell all of theirs.
+    /// </summary>
     public SortedSet<int> InexactSlots { get; set; } = [];
 
     /// <summary>Counts a key.</summary>

@@ -13,7 +13,9 @@ internal static class Retention
 
     private const string Unnamed = "unnamed.json";
 
-    /// <summary>Removes the manifests that a rule does not keep, and returns their backups. With <paramref name="isDryRun"/> they stay.</summary>
+    /// <summary>
+    /// Removes the manifests that a rule does not keep, and returns their backups. With <paramref name="isDryRun"/> they stay.
+    /// </summary>
     public static async Task<List<BackupSummary>> ApplyAsync(
         Archive archive,
         KeepRule rule,

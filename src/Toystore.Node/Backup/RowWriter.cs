@@ -205,7 +205,9 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         /// <summary>True if a pack of an earlier backup is there.</summary>
         public bool Has(Pack pack) => Stored.GetValueOrDefault(Archive.PackFile(pack.Name)) == pack.Bytes;
 
-        /// <summary>Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's patience.</summary>
+        /// <summary>
+        /// Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's patience.
+        /// </summary>
         public async Task<bool> WaitAsync(CancellationToken cancellationToken)
         {
             if (Interlocked.Increment(ref _pauses) * Pause > Cluster.Patience)

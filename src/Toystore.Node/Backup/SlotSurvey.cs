@@ -13,22 +13,20 @@ namespace Toystore.Node.Backup;
 /// </summary>
 internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local)
 {
-    // The size of the answers. They are as small as can be while clients wait behind them.
-    private const int BytesOfAll = 8 << 20;
-    private const int BytesOfOneMin = 64 << 10;
+    private const int BytesOfAllMax = 8 << 20;
+    private const int BytesOfOneMin = 16 << 10;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reads a page. Starts again if the topology changes meanwhile.</summary>
+    /// <summary>
+    /// Reads a page, for which all members together send about so many bytes. Starts again if the topology changes meanwhile.
+    /// </summary>
     /// <exception cref="BackupException">The question is invalid, or the members do not settle on one topology in time.</exception>
-    public async Task<SlotPage> ReadAsync(SlotQuery query, CancellationToken cancellationToken)
+    public async Task<SlotPage> ReadAsync(SlotQuery query, double bytes, CancellationToken cancellationToken)
     {
         for (var deadline = Deadline.After(Patience, parts.Time); !deadline.HasPassed(parts.Time); )
         {
             var cluster = parts.Cluster.Now;
-            var request = RequestOf(
-                query,
-                Math.Max(BytesOfOneMin, (parts.Foreground.IsAlone ? BytesOfAll : 0) / cluster.Topology.Members.Length)
-            );
+            var request = RequestOf(query, Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / cluster.Topology.Members.Length));
             var members = cluster.Topology.Members.ToArray().Select(static member => member.Id).ToList();
             var hints = await Task.WhenAll(members.Select(member => AskAsync(cluster, member, request, cancellationToken)));
             var copies = await Task.WhenAll(

@@ -36,8 +36,8 @@ internal static class ElementCommands
         ).Select(command => command with { Users = CommandUsers.Nodes });
 
     /// <summary>
-    /// Returns the request <c>toy.elements key limit raw by-name name-or-cursor</c>, whose reply <see cref="PageOf"/> reads. A strict one fails
-    /// unless a strict quorum of owners says that the collection is whole.
+    /// Returns the request <c>toy.elements key limit raw by-name name-or-cursor</c>, whose reply <see cref="PageOf"/> reads. A strict one
+    /// fails unless a strict quorum of owners says that the collection is whole.
     /// </summary>
     public static Words ToRead(Key key, ElementReadOptions options, bool isStrict = false) =>
         Words.Of(

@@ -5,7 +5,9 @@ using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
 
-/// <summary>The routes <c>/v1/backup</c> and below: the node's own backups, and the calls of <c>toystore backup</c> and <c>restore</c>.</summary>
+/// <summary>
+/// The routes <c>/v1/backup</c> and below: the node's own backups, and the calls of <c>toystore backup</c> and <c>restore</c>.
+/// </summary>
 internal sealed class BackupRoutes(GuardedBackup backup)
 {
     private const int QuestionBytesMax = 64 << 10;

@@ -173,7 +173,7 @@ public sealed class BackupRunTests
                     world.Place.Files[name] = damaged;
                     var archive = new Archive(world.Place, world.Archive.Cluster, BackupKey.None);
                     var problem = await Record.ExceptionAsync(async () =>
-                        Assert.Equivalent(backup, await archive.BackupAsync(backup.Id, default), strict: true)
+                        Assert.Equivalent(backup, await archive.BackupAsync(backup.Id, TestContext.Current.CancellationToken), strict: true)
                     );
                     Assert.True(
                         problem is null || (problem is BackupException && problem.Message.Contains(name, StringComparison.Ordinal)),
@@ -211,7 +211,7 @@ public sealed class BackupRunTests
 
             await other.WriteAsync(Archive.BackupFile(backup.Id), backup with { Prefix = "x" }, BackupJson.Default.BackupManifest, default);
             var forged = await Assert.ThrowsAsync<BackupException>(() =>
-                new Archive(world.Place, plain.Cluster, SomeKey).BackupAsync(backup.Id, default)
+                new Archive(world.Place, plain.Cluster, SomeKey).BackupAsync(backup.Id, TestContext.Current.CancellationToken)
             );
             Assert.Contains("without the key", forged.Message, StringComparison.Ordinal);
         });

@@ -138,7 +138,7 @@ public sealed class RestoreRunTests
                     : ++calls < 3 ? world.Cluster.PassAsync(1100)
                     : throw new BackupException("killed"));
                 var run = new RestoreRun(new PatientCluster(watched, default, world.Cluster.Time), world.Archive, backup, state);
-                if (await Record.ExceptionAsync(() => run.RunAsync(default)) is null)
+                if (await Record.ExceptionAsync(() => run.RunAsync(TestContext.Current.CancellationToken)) is null)
                 {
                     break;
                 }
@@ -167,7 +167,9 @@ public sealed class RestoreRunTests
             );
             var state = await world.BeginRestoreAsync(backup);
             await Assert.ThrowsAsync<BackupException>(() =>
-                new RestoreRun(new(watched, default, world.Cluster.Time), world.Archive, backup, state).RunAsync(default)
+                new RestoreRun(new(watched, default, world.Cluster.Time), world.Archive, backup, state).RunAsync(
+                    TestContext.Current.CancellationToken
+                )
             );
             await world.Store.AddElementsAsync("hash", CollectionType.Hash, [CollectionElement.Field("f999", "a client's")]);
             state = (await RestoreRun.UnfinishedAsync(world.Archive, state.Cluster, default))!;

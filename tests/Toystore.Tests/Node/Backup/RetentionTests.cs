@@ -62,7 +62,7 @@ public sealed class RetentionTests
             await world.Cluster.PassAsync(5);
             var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
             world.Place.ChangesLeft = 100;
-            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(default));
+            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(TestContext.Current.CancellationToken));
             world.Place.ChangesLeft = int.MaxValue;
             await world.Archive.DeleteAsync(Archive.BackupFile(first.Id), default);
             await SweepAsync(0);
@@ -89,7 +89,9 @@ public sealed class RetentionTests
         {
             var backup = await world.BackUpAsync();
             world.Place.Files[world.Place.Packs[0]][0] ^= 1;
-            var problem = await Assert.ThrowsAsync<BackupException>(() => Retention.SweepAsync(world.Archive, Now, default, default));
+            var problem = await Assert.ThrowsAsync<BackupException>(() =>
+                Retention.SweepAsync(world.Archive, Now, default, TestContext.Current.CancellationToken)
+            );
             Assert.Contains($"toystore backup remove memory {backup.Id}", problem.Message, StringComparison.Ordinal);
         });
 
@@ -99,7 +101,7 @@ public sealed class RetentionTests
         {
             var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
             await world.Archive.RemoveRunAsync(run.Id, default);
-            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(default));
+            await Assert.ThrowsAsync<BackupException>(() => run.FinishAsync(TestContext.Current.CancellationToken));
             Assert.Empty(await world.Archive.BackupsAsync(default));
         });
 
