@@ -152,6 +152,9 @@ internal sealed record RestoreAnswer(byte[] Outcomes, Dictionary<int, string> Pr
 /// <param name="Now">The time by the node's clock.</param>
 internal sealed record BackupState(string Cluster, string Node, int Level, string[] Policies, DateTimeOffset Now)
 {
+    /// <summary>The lineage of the topology, which tells a cluster from one that was founded anew under the same id.</summary>
+    public string? Lineage { get; set; }
+
     /// <summary>The node's own backups; null if it has no place for them.</summary>
     public ScheduleState? Schedule { get; set; }
 }

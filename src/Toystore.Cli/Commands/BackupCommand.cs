@@ -37,7 +37,7 @@ internal static class BackupCommand
             BackupPlaceCommands.List(shared, terminal),
             BackupPlaceCommands.Verify(shared, terminal),
             BackupPlaceCommands.Prune(shared, terminal),
-            BackupPlaceCommands.Remove(terminal),
+            BackupPlaceCommands.Remove(shared, terminal),
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
@@ -55,11 +55,23 @@ internal static class BackupCommand
                     : await OrderAsync(shared, terminal, parsed, cancellationToken);
             }
 
+            if (parsed.GetValue(arguments.Place) is { Length: > 0 } word && word.All(char.IsAsciiLetter) && !Directory.Exists(word))
+            {
+                throw new UsageException(
+                    $"'{word}' is none of list, verify, prune and remove. For a new directory of this name, write ./{word}."
+                );
+            }
+
             var cluster = new PatientCluster(client, parsed.GetValue(retryFor)!.Value, TimeProvider.System);
             var archive = arguments.ArchiveOf(parsed, (await client.BackupStateAsync(cancellationToken)).Cluster);
             var keys = parsed.GetValue(prefix) ?? "";
-            var run = (parsed.GetValue(resume) ? await BackupRun.ResumeAsync(cluster, archive, keys, cancellationToken) : null)
-                ?? await BackupRun.BeginAsync(cluster, archive, keys, parsed.GetValue(full), cancellationToken);
+            var run = parsed.GetValue(resume) ? await BackupRun.ResumeAsync(cluster, archive, keys, cancellationToken) : null;
+            await (
+                run is null
+                    ? Task.CompletedTask
+                    : terminal.Error.WriteLineAsync($"Going on with the backup of {BackupTexts.Time(run.Begun)}: it may lack later writes.")
+            );
+            run ??= await BackupRun.BeginAsync(cluster, archive, keys, parsed.GetValue(full), cancellationToken);
             var finishing = run.FinishAsync(cancellationToken);
             try
             {

@@ -125,11 +125,16 @@ internal static class BackupPlaceCommands
             Required = true,
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would go." };
+        var atOnce = new Option<bool>("--now")
+        {
+            Description = "Free the space at once. No backup may be unfinished, and no restore may need what goes.",
+        };
         var command = new Command("prune", "Remove old backups, and the files that none has needed for two days.")
         {
             arguments.Place,
             keep,
             dryRun,
+            atOnce,
             arguments.Cluster,
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
@@ -141,14 +146,18 @@ internal static class BackupPlaceCommands
                 parsed.GetValue(dryRun)
             );
             var gone = (await Retention.ApplyAsync(archive, rule, now, isDryRun, cancellationToken)).ConvertAll(static backup => backup.Id);
-            var (freed, waiting) = isDryRun ? default : await Retention.SweepAsync(archive, now, TimeSpan.Zero, cancellationToken);
-            var text =
-                string.Concat(gone.Select(id => $"{id} {(isDryRun ? "would be" : "is")} removed.\n"))
-                + (
-                    isDryRun
-                        ? $"{gone.Count} would go."
-                        : $"{Sizes.Bytes(freed)} are freed; {Sizes.Bytes(waiting)} more will be by a prune in two days."
-                );
+            foreach (var id in parsed.GetValue(shared.Json) ? [] : gone)
+            {
+                await terminal.Output.WriteLineAsync($"{id} {(isDryRun ? "would be" : "is")} removed.");
+            }
+
+            var (freed, waiting) =
+                isDryRun ? default
+                : parsed.GetValue(atOnce) ? (await Retention.SweepNowAsync(archive, cancellationToken), 0)
+                : await Retention.SweepAsync(archive, now, TimeSpan.Zero, cancellationToken);
+            var text = isDryRun
+                ? $"{gone.Count} would go."
+                : $"{Sizes.Bytes(freed)} are freed{(waiting == 0 ? "" : $"; {Sizes.Bytes(waiting)} more will be by a prune in two days, or with --now")}.";
             await (
                 parsed.GetValue(shared.Json)
                     ? Json.PrintAsync(
@@ -167,7 +176,7 @@ internal static class BackupPlaceCommands
         return command;
     }
 
-    public static Command Remove(Terminal terminal)
+    public static Command Remove(SharedOptions shared, Terminal terminal)
     {
         var arguments = new PlaceArguments(terminal);
         var id = new Argument<string>("ID") { Description = "A backup, or an unfinished one." };
@@ -193,7 +202,11 @@ internal static class BackupPlaceCommands
 
             await archive.RemoveRunAsync(name, cancellationToken);
             await archive.DeleteAsync(Archive.BackupFile(name), cancellationToken);
-            await terminal.Error.WriteLineAsync($"{name} is removed.");
+            await (
+                parsed.GetValue(shared.Json)
+                    ? Json.PrintAsync(terminal, new { Removed = (string[])[name] })
+                    : terminal.Output.WriteLineAsync($"{name} is removed.")
+            );
             return ExitCode.Done;
         });
         return command;

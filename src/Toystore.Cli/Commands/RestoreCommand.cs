@@ -38,6 +38,10 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
     {
         Description = "Go on with the last unfinished restore into this cluster, as it was ordered.",
     };
+    private readonly Option<bool> _anew = new("--anew")
+    {
+        Description = "Give up the unfinished restore into this cluster, and begin this one.",
+    };
     private readonly Option<bool> _skipDamaged = new("--skip-damaged")
     {
         Description = "Restore what is left of a damaged backup, and name the slots that are not.",
@@ -65,6 +69,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
                     _expired,
                     _dryRun,
                     _resume,
+                    _anew,
                     _skipDamaged,
                     _arguments.Key,
                     _arguments.Cluster,
@@ -85,7 +90,10 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         var archive = await _arguments.ArchiveAsync(parsed, cancellationToken);
         using var client = new BackupClient(shared.ClientOptions(parsed));
         var target = await client.BackupStateAsync(cancellationToken);
-        var state = parsed.GetValue(_resume) ? await UnfinishedAsync(parsed, mode, archive, target, cancellationToken) : null;
+        var state =
+            parsed.GetValue(_anew) || (isDryRun && !parsed.GetValue(_resume))
+                ? null
+                : await UnfinishedAsync(parsed, mode, archive, target, cancellationToken);
         var backup = await (
             state is null
                 ? _arguments.BackupAsync(parsed, archive, parsed.GetValue(_prefix), cancellationToken)
@@ -101,22 +109,24 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             IsDryRun = isDryRun,
             SkipsDamage = parsed.GetValue(_skipDamaged),
         };
+        await run.PrepareAsync(cancellationToken);
+        if (run.StateProblem is { } stateless)
+        {
+            await terminal.Error.WriteLineAsync($"{stateless} So this restore cannot be resumed if it is interrupted.");
+        }
+
         try
         {
             await BackupProgressBar.ShowAsync(terminal, isDryRun ? "Comparing" : "Restoring", run.RunAsync(cancellationToken), () =>
                 run.Progress
             );
         }
-        catch (Exception problem) when (!isDryRun && run.HasBegun)
+        catch (Exception problem) when (!isDryRun)
         {
             var more = problem is BackupException { IsDamage: true } ? " --skip-damaged" : "";
             await terminal.Error.WriteLineAsync(
                 $"The restore is NOT finished: it has dealt with {Sizes.Count(state.Counts.Values.Sum())} keys, up to slot {state.Slot}. "
-                    + (
-                        run.StateProblem is { } reason
-                            ? $"It cannot be resumed: {reason} Begin it again with --replace."
-                            : $"The same command with --resume{more} goes on."
-                    )
+                    + (run.KeepsState ? $"The same command with --resume{more} goes on." : "Begin it again with --replace.")
             );
             throw;
         }
@@ -127,6 +137,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
     private RestoreMode? ModeOf(ParseResult parsed) =>
         _modes.Where(mode => parsed.GetValue(mode.Value)).ToList() switch
         {
+            _ when parsed.GetValue(_resume) && parsed.GetValue(_anew) => throw new UsageException("Choose one of --resume and --anew."),
             [] => null,
             [{ Key: RestoreMode.Exact }] when parsed.GetValue(_to) is not null => throw new UsageException(
                 "--exact cannot be combined with --to: use --replace."
@@ -144,7 +155,8 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             parsed.GetValue(_expired)?.Time
         );
 
-    private async Task<RestoreState> UnfinishedAsync(
+    // Another restore would take the half of a collection that an unfinished one has left for a client's value.
+    private async Task<RestoreState?> UnfinishedAsync(
         ParseResult parsed,
         RestoreMode? mode,
         Archive archive,
@@ -152,16 +164,35 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         CancellationToken cancellationToken
     )
     {
-        var state = await RestoreRun.UnfinishedAsync(archive, target.Cluster, cancellationToken)
-            ?? throw new NotFoundException($"{archive} has no unfinished restore into this cluster. Leave --resume out to begin one.");
-        var order = state.Order;
-        return
-            (mode ?? order.Mode, parsed.GetValue(_prefix) ?? order.Prefix, parsed.GetValue(_to) ?? order.To)
-            == (order.Mode, order.Prefix, order.To)
-            ? state
-            : throw new UsageException(
-                $"The unfinished restore was ordered with {_modes[order.Mode].Name} --prefix '{order.Prefix}'{(order.To is null ? "" : $" --to '{order.To}'")}. Say the same, or leave --resume out to begin another."
+        if (await RestoreRun.UnfinishedAsync(archive, RestoreRun.NameOf(target), cancellationToken) is not { Order: var order } state)
+        {
+            return parsed.GetValue(_resume)
+                ? throw new NotFoundException($"{archive} has no unfinished restore into this cluster. Leave --resume out to begin one.")
+                : null;
+        }
+
+        var said = new RestoreOrder(
+            parsed.GetValue(_arguments.At) is null
+                ? order.Backup
+                : (await _arguments.BackupAsync(parsed, archive, order.Prefix, cancellationToken)).Id,
+            mode ?? order.Mode,
+            parsed.GetValue(_prefix) ?? order.Prefix,
+            parsed.GetValue(_to) ?? order.To,
+            parsed.GetValue(_expired)?.Time ?? order.ExpiredLive
+        );
+        var ordered =
+            $"--at {order.Backup} {_modes[order.Mode].Name} --prefix '{order.Prefix}'"
+            + (order.To is null ? "" : $" --to '{order.To}'")
+            + (order.ExpiredLive is { } live ? $" --expired {Durations.Write(live)}" : "");
+        if (!parsed.GetValue(_resume) || said != order)
+        {
+            throw new UsageException(
+                $"A restore into this cluster is not finished: {ordered}. Go on with it by these words and --resume, or give it up with --anew; a large collection may then stay half restored, unless you add --replace."
             );
+        }
+
+        await terminal.Error.WriteLineAsync($"Going on with the restore of {BackupTexts.Time(state.Begun)}: {ordered}.");
+        return state;
     }
 
     private async Task CheckAsync(
@@ -201,7 +232,11 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         string[] lines =
         [
             isDryRun ? "Nothing was written. Of the keys" : "The restore is finished. Of the keys",
-            .. BackupTexts.Outcomes(state, isDryRun).DefaultIfEmpty("none was found with this prefix."),
+            .. BackupTexts
+                .Outcomes(state, isDryRun)
+                .DefaultIfEmpty(
+                    backup.Summary.Keys == 0 ? "the backup has none. `toystore backup list` shows earlier ones." : "none has this prefix."
+                ),
         ];
         await (
             asJson

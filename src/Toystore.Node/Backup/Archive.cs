@@ -60,15 +60,16 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
     /// <summary>Returns the name of the file that says that a run has done a row.</summary>
     public static string RunFile(string id, int row) => FormattableString.Invariant($"{Runs}{id}.{row:000}.json");
 
-    /// <summary>Returns the archive with the key that a backup needs.</summary>
+    /// <summary>Returns this archive if it has the key of a backup. One without a key may have been put there by anybody.</summary>
     public Archive For(BackupManifest backup) =>
-        backup.Key == key.Fingerprint ? this
-        : backup.Key is null ? new Archive(place, cluster, BackupKey.None)
-        : throw new BackupException(
-            key.Fingerprint is null
-                ? $"The backup {backup.Id} is encrypted. Name the file of the key {backup.Key} with --backup-key."
+        backup.Key == key.Fingerprint
+            ? this
+            : throw new BackupException(
+                backup.Key is null
+                    ? $"The backup {backup.Id} is not encrypted. If that is as it should be, leave out --backup-key and TOYSTORE_BACKUP_KEY."
+                : key.Fingerprint is null ? $"The backup {backup.Id} is encrypted. Name the file of the key {backup.Key} with --backup-key."
                 : $"The backup {backup.Id} is encrypted with the key {backup.Key}, and --backup-key names the key {key.Fingerprint}."
-        );
+            );
 
     /// <summary>Notes at the place that it has backups of this cluster.</summary>
     public Task IntroduceAsync(CancellationToken cancellationToken) =>
@@ -190,6 +191,28 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
         {
             throw Damage(name, $"is damaged or cut off near byte {(problem as JsonException)?.BytePositionInLine ?? 0}");
         }
+    }
+
+    /// <summary>Returns a document that can be made again; null if there is none, or it is damaged.</summary>
+    public async Task<T?> ReadIfWholeAsync<T>(string name, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+        where T : class
+    {
+        try
+        {
+            return await ReadAsync(name, type, cancellationToken);
+        }
+        catch (BackupException problem) when (problem.IsDamage)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the length of each file of a pack or a row that is there, and is not known to be damaged.</summary>
+    public async Task<Dictionary<string, long>> StoredAsync(CancellationToken cancellationToken)
+    {
+        var damaged = (await ListAsync(Damaged, cancellationToken)).Select(static file => file.Name[Damaged.Length..]);
+        var stored = (await ListAsync(Packs, cancellationToken)).ExceptBy(damaged, static file => file.Name.Split('/')[^1]);
+        return stored.ToDictionary(static file => file.Name, static file => file.Bytes);
     }
 
     /// <summary>Stores a pack or a row, and returns its SHA-256.</summary>

@@ -35,11 +35,13 @@ internal sealed class BackupKey
     /// <exception cref="BackupException">The file cannot be used.</exception>
     public static BackupKey Read(string? path)
     {
-        const string Remedy = "`openssl rand -base64 32` makes a new key.";
+        const string Remedy = "A backup needs the key that it was made with; `openssl rand -base64 32` makes one for new backups.";
         try
         {
             var secret = new byte[KeyBytes];
-            return string.IsNullOrEmpty(path) ? None
+            return path is null ? None
+                : path.Length == 0
+                    ? throw new BackupException("The name of the backup key's file is empty. Name one, or leave the key out altogether.")
                 : Convert.TryFromBase64String(File.ReadAllText(path), secret, out var length) && length == KeyBytes ? new BackupKey(secret)
                 : throw new BackupException($"The backup key in {path} is not Base64 of {KeyBytes} bytes. {Remedy}");
         }

@@ -27,6 +27,9 @@ internal sealed record BackupManifest(
     /// <summary>The number of rows.</summary>
     public const int RowCount = Core.Placement.Slot.Count / BackupRow.SlotCount;
 
+    /// <summary>The lineage of the cluster's topology.</summary>
+    public string? Lineage { get; set; }
+
     /// <summary>The slots that may lack acknowledged writes.</summary>
     [JsonIgnore]
     public IEnumerable<SlotDoubt> Doubts => Rows.SelectMany(static row => row.Doubts);

@@ -29,6 +29,9 @@ internal sealed class BackupRun
     /// <summary>The id that the backup will have.</summary>
     public string Id => _begun.Id;
 
+    /// <summary>The time at which the run first began.</summary>
+    public DateTimeOffset Begun => _begun.Begun;
+
     /// <summary>The rows that are done.</summary>
     public BackupProgress Progress =>
         new(
@@ -47,14 +50,7 @@ internal sealed class BackupRun
     )
     {
         var state = await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
-        var basis = default(BackupManifest);
-        foreach (var earlier in isFull ? [] : Enumerable.Reverse(await archive.BackupsAsync(cancellationToken)))
-        {
-            basis ??= (await archive.ReadableAsync([earlier], null, cancellationToken)).Find(its =>
-                its.Prefix == prefix && its.Key == archive.Key.Fingerprint
-            );
-        }
-
+        var basis = isFull ? null : await NewestAsync(archive, prefix, cancellationToken);
         var id = string.Create(
             CultureInfo.InvariantCulture,
             $"{state.Now.UtcDateTime:yyyyMMdd'T'HHmmss}Z-{state.Now.Millisecond:000}{RandomNumberGenerator.GetHexString(3, lowercase: true)}"
@@ -68,14 +64,20 @@ internal sealed class BackupRun
             state.Now,
             default,
             basis?.Rows ?? []
-        );
+        )
+        {
+            Lineage = state.Lineage,
+        };
         _ = await cluster.AskAsync(its => its.ReadSlotsAsync(new([0], SlotDetail.Hashes, [], null), cancellationToken), cancellationToken); // leaves no run behind if it may not read
         await archive.IntroduceAsync(cancellationToken);
         await archive.WriteAsync(Archive.RunFile(id), begun, BackupJson.Default.BackupManifest, cancellationToken);
         return new BackupRun(cluster, archive, begun);
     }
 
-    /// <summary>Takes up the newest unfinished run with a prefix and the archive's key; null if there is none.</summary>
+    /// <summary>
+    /// Takes up the newest unfinished run of this cluster with a prefix and the archive's key, unless a later one is finished. Null if
+    /// there is none.
+    /// </summary>
     public static async Task<BackupRun?> ResumeAsync(
         PatientCluster cluster,
         Archive archive,
@@ -83,15 +85,26 @@ internal sealed class BackupRun
         CancellationToken cancellationToken
     )
     {
+        var state = await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
+        var finished = (await NewestAsync(archive, prefix, cancellationToken))?.Begun;
         foreach (var (id, _) in Enumerable.Reverse(await archive.RunsAsync(cancellationToken)))
         {
-            var begun = await archive.ReadAsync(Archive.RunFile(id), BackupJson.Default.BackupManifest, cancellationToken);
-            if (begun?.Prefix == prefix && begun.Key == archive.Key.Fingerprint)
+            var begun = await archive.ReadIfWholeAsync(Archive.RunFile(id), BackupJson.Default.BackupManifest, cancellationToken);
+            if (
+                begun?.Prefix == prefix
+                && begun.Key == archive.Key.Fingerprint
+                && begun.Lineage == state.Lineage
+                && !(begun.Begun < finished)
+            )
             {
                 var run = new BackupRun(cluster, archive, begun);
                 for (var row = 0; row < BackupManifest.RowCount; row++)
                 {
-                    run._rows[row] = await archive.ReadAsync(Archive.RunFile(id, row), BackupJson.Default.RowNote, cancellationToken);
+                    run._rows[row] = await archive.ReadIfWholeAsync(
+                        Archive.RunFile(id, row),
+                        BackupJson.Default.RowNote,
+                        cancellationToken
+                    );
                 }
 
                 return run;
@@ -110,16 +123,12 @@ internal sealed class BackupRun
             0,
             8
         );
-        var damaged = (await _archive.ListAsync(Archive.Damaged, cancellationToken)).Select(static file =>
-            Archive.PackFile(file.Name[Archive.Damaged.Length..])
-        );
-        var stored = (await _archive.ListAsync(Archive.Packs, cancellationToken)).ExceptBy(damaged, static file => file.Name);
         var shared = new RowWriter.Shared(
             _cluster,
             _archive,
             Encoding.UTF8.GetBytes(_begun.Prefix),
             terms,
-            stored.ToDictionary(static file => file.Name, static file => file.Bytes),
+            await _archive.StoredAsync(cancellationToken),
             BeatAsync
         );
         await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
@@ -137,6 +146,23 @@ internal sealed class BackupRun
         await _archive.WriteAsync(Archive.BackupFile(Id), backup, BackupJson.Default.BackupManifest, cancellationToken);
         await _archive.RemoveRunAsync(Id, cancellationToken);
         return backup;
+    }
+
+    private static async Task<BackupManifest?> NewestAsync(Archive archive, string prefix, CancellationToken cancellationToken)
+    {
+        foreach (var id in Enumerable.Reverse(await archive.BackupsAsync(cancellationToken)))
+        {
+            if (
+                await archive.ReadableAsync([id], null, cancellationToken) is [var its]
+                && its.Prefix == prefix
+                && its.Key == archive.Key.Fingerprint
+            )
+            {
+                return its;
+            }
+        }
+
+        return null;
     }
 
     private async Task WorkAsync(RowWriter.Shared shared, CancellationToken cancellationToken)

@@ -21,11 +21,12 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Abandoned = 4 * BackupRun.Heartbeat;
+    private static readonly TimeSpan AheadMax = TimeSpan.FromHours(1);
     private static readonly TimeSpan BetweenSweeps = TimeSpan.FromHours(12);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly DateTimeOffset _started = cluster.Time.GetUtcNow();
-    private volatile TaskCompletionSource _ordered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _ordered = new();
     private volatile BackupSummary[] _backups = [];
     private volatile BackupSummary? _lastGood;
     private volatile BackupRun? _run;
@@ -113,7 +114,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
                 (_problem, pause) = (problem.Message, AfterFailure);
             }
 
-            (_ordered, _run) = (isOrdered ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _ordered, null);
+            (_ordered, _run) = (isOrdered ? new() : _ordered, null);
             await await Task.WhenAny(_ordered.Task, Task.Delay(pause, cluster.Time, cancellationToken));
         }
     }
@@ -125,6 +126,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         [
             .. (await archive.ReadableAsync(ids.TakeLast(Shown), null, cancellationToken))
                 .Select(static backup => backup.Summary)
+                .Where(backup => backup.Begun - cluster.Time.GetUtcNow() < AheadMax) // or a wrong clock would end the schedule, and its alert
                 .Reverse(),
         ];
         var good = Array.Find(_backups, static backup => backup is { Prefix: "", IncompleteSlots: 0 }) ?? _lastGood;
@@ -138,13 +140,26 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         var isDue =
             options.Every is { } every
             && !(now - last < every)
-            && !(await archive.RunsAsync(cancellationToken)).Exists(run => now - run.Active < Abandoned);
+            && !(await archive.RunsAsync(cancellationToken)).Exists(run => (now - run.Active).Duration() < Abandoned);
         _dueSince = isDue ? _dueSince ?? now : null;
         return now - _dueSince >= position() * 2 * Tick;
     }
 
     private async Task BackUpAsync(CancellationToken cancellationToken)
     {
+        // After a disaster, the backup of the empty cluster would be the newest, and so the one that is restored.
+        if (
+            !_ordered.Task.IsCompleted
+            && _backups is [var newest, ..]
+            && (await archive.BackupAsync(newest.Id, cancellationToken)).Lineage
+                != (await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken)).Lineage
+        )
+        {
+            throw new BackupException(
+                "The cluster was founded anew, or forced, since its last backup. Restore first if you need to; the schedule goes on after `toystore backup`."
+            );
+        }
+
         // An ordered backup has to have what was written before the order, so it takes up no earlier run.
         (_problem, _dueSince) = (null, null);
         var run = _run = (_ordered.Task.IsCompleted ? null : await BackupRun.ResumeAsync(cluster, archive, "", cancellationToken))

@@ -29,7 +29,12 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
         var cluster = parts.Cluster.Now;
         string[] policies = [.. cluster.Topology.Policies.Rules.ToArray().Select(static rule => rule.ToString())];
         var now = parts.Replica.Clock.Physical.ToDateTimeOffset();
-        return Task.FromResult(new BackupState($"{cluster.ClusterId}", $"{cluster.Self}", cluster.Topology.Level.Number, policies, now));
+        return Task.FromResult(
+            new BackupState($"{cluster.ClusterId}", $"{cluster.Self}", cluster.Topology.Level.Number, policies, now)
+            {
+                Lineage = $"{cluster.Epoch.Lineage:x16}",
+            }
+        );
     }
 
     /// <inheritdoc/>

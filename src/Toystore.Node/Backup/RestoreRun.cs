@@ -21,6 +21,7 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     private readonly List<BackupEntry> _waiting = [];
     private long _waitingBytes;
     private long _noted;
+    private bool _isPrepared;
 
     /// <summary>True to write nothing, and only count.</summary>
     public bool IsDryRun { get; init; }
@@ -34,39 +35,37 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     /// <summary>The reason why the state could not be stored; null if it could.</summary>
     public string? StateProblem { get; private set; }
 
-    /// <summary>True once keys may have been written.</summary>
-    public bool HasBegun { get; private set; }
-
     /// <summary>The state.</summary>
     public RestoreState State => state;
 
     /// <summary>The slots that are done.</summary>
     public BackupProgress Progress { get; private set; } = new(state.Slot, state.Counts.Values.Sum(), 0);
 
-    private string StateFile => $"{Archive.Restores}{state.Cluster}.{state.Id}.json";
+    private string StateFile => FileOf(state.Cluster);
 
     /// <summary>Returns the state of a restore that begins now.</summary>
     public static RestoreState Begin(BackupState target, RestoreOrder order) =>
-        new(new Guid(RandomNumberGenerator.GetBytes(16)), target.Cluster, target.Now, order);
+        new(new Guid(RandomNumberGenerator.GetBytes(16)), NameOf(target), target.Now, order);
 
-    /// <summary>Returns the state of the newest unfinished restore into a cluster; null if there is none.</summary>
-    public static async Task<RestoreState?> UnfinishedAsync(Archive archive, string target, CancellationToken cancellationToken) =>
-        (await archive.ListAsync(Archive.Restores, cancellationToken))
-            .Where(file =>
-                file.Name.StartsWith(Archive.Restores + target, StringComparison.Ordinal)
-                && file.Name.EndsWith(".json", StringComparison.Ordinal)
-            )
-            .MaxBy(static file => file.Modified)
-            is { } newest
-            ? await archive.ReadAsync(newest.Name, BackupJson.Default.RestoreState, cancellationToken)
-            : null;
+    /// <summary>Returns the name of a cluster in the state of a restore. One that is founded anew has another.</summary>
+    public static string NameOf(BackupState target) => $"{target.Cluster}.{target.Lineage}";
+
+    /// <summary>Returns the state of the unfinished restore into the cluster with a name; null if there is none.</summary>
+    public static Task<RestoreState?> UnfinishedAsync(Archive archive, string target, CancellationToken cancellationToken) =>
+        archive.ReadAsync(FileOf(target), BackupJson.Default.RestoreState, cancellationToken);
+
+    /// <summary>Makes sure that the cluster may be written, and then stores the state in the place of any earlier one.</summary>
+    public async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        await SendAsync([], cancellationToken);
+        await NoteAsync(isDue: true, cancellationToken);
+        _isPrepared = true;
+    }
 
     /// <summary>Restores what is left.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await SendAsync([], cancellationToken); // leaves no state behind if it may not write
-        await NoteAsync(isDue: true, cancellationToken);
-        HasBegun = true;
+        await (_isPrepared ? Task.CompletedTask : PrepareAsync(cancellationToken));
         for (var row = state.Slot / BackupRow.SlotCount; row < BackupManifest.RowCount; row++)
         {
             var keys = await RestoreRowAsync(row, cancellationToken);
@@ -77,6 +76,8 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
 
         await (KeepsState && !IsDryRun ? _archive.DeleteAsync(StateFile, cancellationToken) : Task.CompletedTask);
     }
+
+    private static string FileOf(string target) => $"{Archive.Restores}{target}.json";
 
     // Returns the keys of the row for an exact restore, those that were restored before an interruption too.
     private async Task<HashSet<Key>> RestoreRowAsync(int index, CancellationToken cancellationToken)

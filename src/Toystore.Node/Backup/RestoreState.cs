@@ -10,7 +10,7 @@ internal sealed record RestoreOrder(string Backup, RestoreMode Mode, string Pref
 
 /// <summary>The state of a restore, as it is stored at the place of its backup.</summary>
 /// <param name="Id">The id.</param>
-/// <param name="Cluster">The id of the cluster that is written.</param>
+/// <param name="Cluster">The name of the cluster that is written (<see cref="RestoreRun.NameOf"/>).</param>
 /// <param name="Begun">The time at which it first began, by that cluster's clock.</param>
 /// <param name="Order">The order.</param>
 internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begun, RestoreOrder Order)

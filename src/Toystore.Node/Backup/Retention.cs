@@ -14,7 +14,9 @@ internal static class Retention
     private const string Unnamed = "unnamed.json";
 
     /// <summary>
-    /// Removes the manifests that a rule does not keep, and returns their backups. With <paramref name="isDryRun"/> they stay.
+    /// Removes the manifests that a rule does not keep, and returns their backups; with <paramref name="isDryRun"/> they stay. Those of a
+    /// cluster that was founded anew do not count for the earlier ones. Nothing goes while the best backup that would stay is damaged. Runs
+    /// that a backup has overtaken go after two days.
     /// </summary>
     public static async Task<List<BackupSummary>> ApplyAsync(
         Archive archive,
@@ -25,10 +27,32 @@ internal static class Retention
     )
     {
         var all = await archive.ReadableAsync(await archive.BackupsAsync(cancellationToken), null, cancellationToken);
-        var outdated = rule.Outdated(all.Select(static backup => backup.Summary).ToList(), now);
+        var outdated = all.GroupBy(static backup => backup.Lineage)
+            .SelectMany(series => rule.Outdated([.. series.Select(static backup => backup.Summary)], now))
+            .ToList();
+        foreach (
+            var series in all.GroupBy(static backup => backup.Prefix).Where(series => outdated.Exists(gone => gone.Prefix == series.Key))
+        )
+        {
+            await RequireWholeAsync(
+                archive,
+                series.LastOrDefault(static backup => !backup.Doubts.Any()) ?? series.Last(),
+                cancellationToken
+            );
+        }
+
         foreach (var backup in isDryRun ? [] : outdated)
         {
             await archive.DeleteAsync(Archive.BackupFile(backup.Id), cancellationToken);
+        }
+
+        foreach (var (id, active) in isDryRun ? [] : await archive.RunsAsync(cancellationToken))
+        {
+            await (
+                now - active > Grace && all.Exists(backup => backup.Begun > active)
+                    ? archive.RemoveRunAsync(id, cancellationToken)
+                    : Task.CompletedTask
+            );
         }
 
         return outdated;
@@ -45,7 +69,7 @@ internal static class Retention
         CancellationToken cancellationToken
     )
     {
-        var before = await ReadLastAsync(archive, cancellationToken);
+        var before = await archive.ReadIfWholeAsync(Unnamed, BackupJson.Default.UnnamedFiles, cancellationToken);
         if (now - before?.LookedAt < pause)
         {
             return default;
@@ -73,16 +97,62 @@ internal static class Retention
         return (removed, waiting);
     }
 
-    private static async Task<UnnamedFiles?> ReadLastAsync(Archive archive, CancellationToken cancellationToken)
+    /// <summary>
+    /// Removes all files that nothing names at once, for a place that is full, and returns their bytes. Refuses while there is a run: a
+    /// file that was listed before none was found belongs to a backup, or to a run that cannot close any more.
+    /// </summary>
+    public static async Task<long> SweepNowAsync(Archive archive, CancellationToken cancellationToken)
     {
+        var files = await archive.ListAsync(Archive.Packs, cancellationToken);
+        if (await archive.RunsAsync(cancellationToken) is [var (id, _), ..])
+        {
+            throw new BackupException(
+                $"The backup {id} is not finished, and may need any file. Wait for it, or give it up with `toystore backup remove {archive} {id}`."
+            );
+        }
+
+        var named = await NamedAsync(archive, cancellationToken);
+        files.RemoveAll(file => named.Contains(file.Name));
+        foreach (var file in files)
+        {
+            await archive.DeleteAsync(file.Name, cancellationToken);
+        }
+
+        return files.Sum(static file => file.Bytes);
+    }
+
+    // Looks at the rows, and at the lengths of the packs and what a verification has noted of them. That needs no key.
+    private static async Task RequireWholeAsync(Archive archive, BackupManifest backup, CancellationToken cancellationToken)
+    {
+        var stored = await archive.StoredAsync(cancellationToken);
         try
         {
-            return await archive.ReadAsync(Unnamed, BackupJson.Default.UnnamedFiles, cancellationToken);
+            foreach (var row in backup.Rows)
+            {
+                if (
+                    Array.Find(await PacksAsync(archive, row.Name, cancellationToken), pack =>
+                        stored.GetValueOrDefault(Archive.PackFile(pack.Name)) != pack.Bytes
+                    ) is
+                    { } lost
+                )
+                {
+                    throw archive.Damage(Archive.PackFile(lost.Name), "is missing or damaged");
+                }
+            }
         }
         catch (BackupException problem) when (problem.IsDamage)
         {
-            return null;
+            throw new BackupException(
+                $"{problem.Message} No backup is removed while {backup.Id} is damaged: make a new one first.",
+                problem
+            );
         }
+    }
+
+    private static async Task<Pack[]> PacksAsync(Archive archive, string row, CancellationToken cancellationToken)
+    {
+        var from = new ByteReader((await archive.FetchAsync(row, cancellationToken)).AsSpan());
+        return BackupRow.ReadPacks(ref from);
     }
 
     // Runs come first: one that closes meanwhile has written its manifest before it removes its own files.
@@ -115,8 +185,12 @@ internal static class Retention
             foreach (var (row, backup) in rows)
             {
                 id = backup;
-                var from = new ByteReader((await archive.FetchAsync(row, cancellationToken)).AsSpan());
-                named.UnionWith(BackupRow.ReadPacks(ref from).Select(static pack => pack.Name).Append(row).Select(Archive.PackFile));
+                named.UnionWith(
+                    (await PacksAsync(archive, row, cancellationToken))
+                        .Select(static pack => pack.Name)
+                        .Append(row)
+                        .Select(Archive.PackFile)
+                );
             }
 
             return named;

@@ -83,7 +83,14 @@ public sealed class BackupCommandTests : IDisposable
         bytes[100] ^= 1;
         await File.WriteAllBytesAsync(pack.FullName, bytes, Cancel);
         await RunAsync("restore PLACE", ExitCode.Failed, "The restore is NOT finished");
-        await RunAsync("restore PLACE --resume --replace", ExitCode.Usage, "was ordered with --missing");
+        var older = _folder.GetFiles("*Z-*.json", SearchOption.AllDirectories).Min(static file => file.Name)![..^5];
+        foreach (var other in (string[])["", " --resume --replace", $" --resume --at {older}", " --resume --expired 1h"])
+        {
+            await RunAsync($"restore PLACE{other}", ExitCode.Usage, "is not finished: --at 2");
+        }
+
+        await RunAsync("restore PLACE --anew --replace", ExitCode.Failed, "The restore is NOT finished");
+        await RunAsync("restore PLACE --resume --missing", ExitCode.Usage, "--replace --prefix ''");
         await RunAsync("restore PLACE --resume --skip-damaged", ExitCode.Failed, "Keys of slots 7629 are NOT restored");
         await RunAsync("backup verify PLACE", ExitCode.Failed, "DAMAGED in slots 7629");
 
@@ -98,6 +105,9 @@ public sealed class BackupCommandTests : IDisposable
         await using var server = await StartAsync(node => (node.Backup.To, node.Backup.Every) = (_folder.FullName, null));
         await server.Node.PutAsync("k", new Value("v"u8.ToArray()), cancellationToken: Cancel);
         await RunAsync("backup", says: "1 keys, complete");
+        await RunAsync("backup PLACE --backup-key ", ExitCode.Failed, "file is empty");
+        await File.WriteAllTextAsync($"{_folder}/key", Convert.ToBase64String(new byte[32]), Cancel);
+        await RunAsync("restore PLACE --backup-key PLACE/key", ExitCode.Failed, "is not encrypted");
         await RunAsync("backup verify PLACE --sample 1%", says: "undamaged");
     }
 
@@ -117,6 +127,7 @@ public sealed class BackupCommandTests : IDisposable
 
     [Theory]
     [InlineData("backup PLACE", ExitCode.Unavailable, "No node takes a connection")]
+    [InlineData("backup lst", ExitCode.Usage, "write ./lst")]
     [InlineData("backup --full", ExitCode.Usage, "--full needs a place")]
     [InlineData("backup list PLACE", ExitCode.NotFound, "has no backups")]
     [InlineData("backup list gs://bucket", ExitCode.Usage, "A place is a directory, or s3://")]

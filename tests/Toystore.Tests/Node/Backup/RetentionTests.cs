@@ -96,6 +96,89 @@ public sealed class RetentionTests
         });
 
     [Fact]
+    public void No_backup_goes_for_a_newer_one_that_is_damaged_or_of_a_cluster_that_was_founded_anew() =>
+        BackupWorld.Run(async world =>
+        {
+            var rule = KeepRule.Read("1m:all")!;
+            var later = world.Cluster.Time.GetUtcNow().AddDays(1);
+            var first = await world.BackUpAsync();
+            await world.PutAsync("k", "v");
+            var second = await world.BackUpAsync();
+            var pack = (await world.Archive.RowAsync(second.Rows.Single(static row => row.Keys == 1), default)).Chunks.Single().Pack;
+            await world.Archive.PutAsync(Archive.Damaged + pack.Name, default, default);
+            var problem = await Assert.ThrowsAsync<BackupException>(ApplyAsync);
+            Assert.Contains($"while {second.Id} is damaged", problem.Message, StringComparison.Ordinal);
+
+            await world.Archive.WriteAsync(
+                Archive.BackupFile(first.Id),
+                first with
+                {
+                    Lineage = "earlier",
+                },
+                BackupJson.Default.BackupManifest,
+                default
+            );
+            world.Archive = new Archive(world.Place, world.Archive.Cluster, BackupKey.None);
+            await world.BackUpAsync();
+            Assert.Equal([second.Id], (await ApplyAsync()).Select(static backup => backup.Id));
+
+            Task<List<BackupSummary>> ApplyAsync() => Retention.ApplyAsync(world.Archive, rule, later, isDryRun: false, default);
+        });
+
+    [Fact]
+    public void A_run_is_not_taken_up_once_it_is_overtaken_or_damaged_and_goes_after_two_days() =>
+        BackupWorld.Run(async world =>
+        {
+            var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
+            await world.Archive.PutAsync(Archive.RunFile(run.Id, 0), "{"u8.ToArray(), default);
+            await world.Archive.PutAsync(Archive.RunFile("9"), "{"u8.ToArray(), default);
+            Assert.Equal(run.Id, (await BackupRun.ResumeAsync(world.Patient, world.Archive, "", default))?.Id);
+            await world.BackUpAsync();
+            Assert.Null(await BackupRun.ResumeAsync(world.Patient, world.Archive, "", default));
+            foreach (var (days, left) in ((int, int)[])[(1, 2), (3, 0)])
+            {
+                await Retention.ApplyAsync(
+                    world.Archive,
+                    KeepRule.Read("9d:all")!,
+                    world.Cluster.Time.GetUtcNow().AddDays(days),
+                    false,
+                    default
+                );
+                Assert.Equal(left, (await world.Archive.RunsAsync(default)).Count);
+            }
+        });
+
+    [Fact]
+    public void Space_is_freed_at_once_only_while_there_is_no_run() =>
+        BackupWorld.Run(async world =>
+        {
+            await world.PutAsync("k", "old");
+            var first = await world.BackUpAsync();
+            await world.PutAsync("k", "new");
+            var second = await world.BackUpAsync();
+            await world.Archive.DeleteAsync(Archive.BackupFile(first.Id), default);
+            var run = await BackupRun.BeginAsync(world.Patient, world.Archive, "", isFull: false, default);
+            await Assert.ThrowsAsync<BackupException>(SweepAsync);
+            await world.Archive.RemoveRunAsync(run.Id, default);
+            Assert.Equal(first.Rows.Single(static row => row.Keys == 1).BytesWritten, await SweepAsync());
+            Assert.Equal(["k=new"], await BackupWorld.LinesAsync(world.Archive, second));
+
+            Task<long> SweepAsync() => Retention.SweepNowAsync(world.Archive, default);
+        });
+
+    [Fact]
+    public void A_backup_from_the_future_does_not_end_the_schedule() =>
+        BackupWorld.Run(async world =>
+        {
+            var ahead = await world.BackUpAsync() with { Begun = world.Cluster.Time.GetUtcNow().AddYears(1) };
+            await world.Archive.WriteAsync(Archive.BackupFile(ahead.Id), ahead, BackupJson.Default.BackupManifest, default);
+            await using var schedule = new BackupSchedule(new(), world.Archive, world.Patient, static () => 0, new ListLog());
+            schedule.Start();
+            await world.Cluster.PassAsync(1000);
+            Assert.NotEqual(ahead.Id, Assert.Single(schedule.State.Backups).Id);
+        });
+
+    [Fact]
     public void A_run_that_was_given_up_makes_no_backup() =>
         BackupWorld.Run(async world =>
         {
@@ -143,6 +226,25 @@ public sealed class RetentionTests
                 schedule.Start();
                 return schedule;
             }
+        });
+
+    [Fact]
+    public void A_cluster_that_was_founded_anew_under_its_old_id_makes_no_backup_until_it_is_told_to() =>
+        BackupWorld.Run(async world =>
+        {
+            var old = await world.BackUpAsync() with { Lineage = "another" };
+            await world.Archive.WriteAsync(Archive.BackupFile(old.Id), old, BackupJson.Default.BackupManifest, default);
+            var options = new BackupOptions { Every = TimeSpan.FromMinutes(1) };
+            await using var schedule = new BackupSchedule(options, world.Archive, world.Patient, static () => 0, new ListLog());
+            schedule.Start();
+            await world.Cluster.PassAsync(100_000);
+            Assert.Equal(
+                (1, true),
+                (schedule.State.Backups.Length, schedule.State.Problem!.Contains("founded anew", StringComparison.Ordinal))
+            );
+            schedule.Order();
+            await world.Cluster.PassAsync(100_000);
+            Assert.Equal((3, null), (schedule.State.Backups.Length, schedule.State.Problem));
         });
 
     [Fact]
