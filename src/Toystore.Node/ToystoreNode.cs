@@ -54,6 +54,7 @@ public sealed class ToystoreNode
         "This node has stood still for longer than a request waits, and what it is sent in this moment may be outdated; nothing was written. Try again.";
 
     private static readonly TimeSpan FoundingTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ToystoreOptions _options;
     private readonly TimeProvider _time;
@@ -211,7 +212,8 @@ public sealed class ToystoreNode
     /// <summary>
     /// Opens the store, and starts to take requests of other nodes. A new cluster has to be founded first, by a majority of its members.
     /// Until then all requests are <see cref="ReadOutcome.Unavailable"/>, and <see cref="Problem"/> says which members are missing. This
-    /// method waits a second for that; after it, the node goes on waiting in the background.
+    /// method waits a second for that; after it, the node goes on waiting in the background. The only member of a cluster waits for
+    /// nothing but its disk, and gets 20 seconds.
     /// </summary>
     /// <exception cref="OptionsValidationException">The options are wrong.</exception>
     /// <exception cref="StoreException">The store cannot be opened; the message says what to do.</exception>
@@ -273,7 +275,8 @@ public sealed class ToystoreNode
             var saying = SayAsync(node, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
-            await Task.WhenAny(saying, Task.Delay(FoundingTimeout, _time, cancellationToken));
+            var patience = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
+            await Task.WhenAny(saying, Task.Delay(patience, _time, cancellationToken));
             if (saying.IsCompleted)
             {
                 await node.Up;
