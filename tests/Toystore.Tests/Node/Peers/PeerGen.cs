@@ -315,6 +315,17 @@ internal static class PeerGen
         Gen.Select(Bytes, Bytes, Bytes, Gen.Int, (prefix, from, delimiter, limit) =>
             (PeerRequest)new PeerRequest.ScanNames(prefix, from, delimiter, limit)
         ),
+        Gen.Select(
+            Gen.Int[0, 127],
+            Gen.Select(Gen.ULong, Gen.ULong, (high, low) => new UInt128(high, low)),
+            MaybeValue(Key),
+            Bytes,
+            Gen.Enum<SlotDetail>(),
+            Gen.Bool,
+            Gen.Int,
+            (row, wanted, after, prefix, detail, ofHints, bytesMax) =>
+                (PeerRequest)new PeerRequest.ScanSlots(row, wanted, after, prefix, detail, ofHints, bytesMax)
+        ),
         Gen.Const<PeerRequest>(PeerRequest.HowAreYou.Instance),
         Gen.Const<PeerRequest>(PeerRequest.Probe.Instance),
         Bytes.Select(table => (PeerRequest)new PeerRequest.ExchangeMembers(table)),
@@ -370,6 +381,14 @@ internal static class PeerGen
             Gen.Select(Key, Containers, Gen.Bool, (key, container, unknowing) => new HeldKey(key, container, unknowing)).Array[0, 5],
             MaybeValue(Gen.Select(Slots, Key, (slot, key) => new ScanPosition(slot, key))),
             (page, covered) => (PeerReply)new PeerReply.Keys(page, covered)
+        ),
+        Gen.Select(
+            Gen.Select(Slots, Gen.ULong, MaybeValue(Gen.ULong), (slot, floor, root) =>
+                new KnownSlot(slot, new HybridTime(floor), root)
+            ).Array[0, 5],
+            Gen.Select(Key, Containers, Gen.Bool, (key, container, unknowing) => new HeldKey(key, container, unknowing)).Array[0, 5],
+            MaybeValue(Gen.Select(Slots, Key, (slot, key) => new ScanPosition(slot, key))),
+            (known, page, covered) => (PeerReply)new PeerReply.Slots(known, new PeerReply.Keys(page, covered))
         ),
         Statuses.Select(status => (PeerReply)new PeerReply.Status(status)),
         Epochs.Select(epoch => (PeerReply)new PeerReply.StaleEpoch(epoch)),
