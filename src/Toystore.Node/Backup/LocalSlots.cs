@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
@@ -55,6 +56,9 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
             covered = await ScanAsync(request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
         }
 
+        // A tree counts a damaged record as absent, so its root would be that of a backup from before the record was written.
+        var sound = parts.Replica.Known?.KnownOf(new SlotSet(owned));
+        known = known.ConvertAll(slot => sound?.Contains(slot.Slot) == false ? slot with { Root = null } : slot);
         return new PeerReply.Slots(known.FindAll(slot => Knows(slot.Slot)), new PeerReply.Keys(found, covered));
 
         void Take(StoreRecord record)
@@ -144,7 +148,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
 }
 
 /// <summary>The position of a key in the order of the store.</summary>
-internal readonly record struct StorePosition(Slot Slot, Core.Healing.KeyHash Hash, Key Key) : IComparable<StorePosition>
+internal readonly record struct StorePosition(Slot Slot, KeyHash Hash, Key Key) : IComparable<StorePosition>
 {
     /// <summary>Returns the position of a key.</summary>
     public static StorePosition Of(Key key) => new(Slot.Of(key), StoreOrder.HashOf(key), key);

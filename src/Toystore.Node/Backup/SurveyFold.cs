@@ -90,7 +90,9 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             );
         }
 
-        var hash = 0UL;
+        // Members that do not answer may have stood in, and a write may need fewer owners than a strict quorum has.
+        var mayHaveFewOwners = quorums.Writes < quorums.Strict.Writes || _silent.Except(cluster.Ring.Owners(slot).ToArray()).Any();
+        ulong? hash = 0;
         for (var count = 1; !records.IsEmpty; records = records[count..], count = 1)
         {
             while (count < records.Length && records[count].At.Key == records[0].At.Key)
@@ -99,11 +101,13 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             }
 
             var (merged, damaged) = Merge(knowers, records[..count]);
-            hash ^= VersionsHash.Of(records[0].At.Hash, merged).Value;
+            var mayBeMissed = IsOfCollection(records[..count]) && HoldersOf(knowers, records[..count], merged) < quorums.Strict.Writes;
+
+            // With the hash of a record that the backup lacks, later backups would skip the slot as soon as all owners have that.
+            hash = mayBeMissed ? null : hash ^ VersionsHash.Of(records[0].At.Hash, merged).Value;
             doubt ??=
                 lacking.Length + damaged >= quorums.Writes ? "a record is damaged, and too few other members have answered"
-                : IsOnItsWay(knowers, records[..count], merged, quorums)
-                    ? "stand-ins keep writes of a collection that its owners have not got yet"
+                : mayBeMissed && (mayHaveFewOwners || IsHinted(records[..count])) ? "writes of a collection have not reached enough owners"
                 : null;
             Show(records[0].At.Key, merged);
         }
@@ -143,22 +147,38 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         return Container.Absent(knower.Knows.Floor);
     }
 
-    // A collection is read from a strict quorum of its owners, which has to have what hints have.
-    private static bool IsOnItsWay(Knower[] knowers, ReadOnlySpan<Record> copies, Container merged, Quorums quorums)
+    private static bool IsOfCollection(ReadOnlySpan<Record> copies)
     {
-        var (isHinted, isOfCollection, holders) = (false, ElementKeys.Has(copies[0].At.Key.Span), 0);
+        var isOfCollection = ElementKeys.Has(copies[0].At.Key.Span);
         foreach (var copy in copies)
         {
-            isHinted |= copy.Owner is null;
             isOfCollection |= copy.Held.Container.Has(ValueKind.Collection);
         }
 
-        for (var index = 0; isHinted && isOfCollection && index < knowers.Length; index++)
+        return isOfCollection;
+    }
+
+    // A collection is read afterwards, from a strict quorum of its owners. That read may miss what only a few of them hold.
+    private static int HoldersOf(Knower[] knowers, ReadOnlySpan<Record> copies, Container merged)
+    {
+        var holders = 0;
+        foreach (var knower in knowers)
         {
-            holders += ContainerOf(knowers[index], copies)?.Digest == merged.Digest ? 1 : 0;
+            holders += ContainerOf(knower, copies)?.Digest == merged.Digest ? 1 : 0;
         }
 
-        return isHinted && isOfCollection && holders < Math.Min(quorums.Strict.Writes, knowers.Length);
+        return holders;
+    }
+
+    private static bool IsHinted(ReadOnlySpan<Record> copies)
+    {
+        var isHinted = false;
+        foreach (var copy in copies)
+        {
+            isHinted |= copy.Owner is null;
+        }
+
+        return isHinted;
     }
 
     private void Show(Key key, Container merged)
