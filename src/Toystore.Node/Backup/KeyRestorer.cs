@@ -14,12 +14,24 @@ namespace Toystore.Node.Backup;
 /// Restores one entry: reads its key with a strict quorum, decides, and sends all versions to the owners as one new write.
 /// </summary>
 /// <remarks>
-/// The dots are minted before the read. So a write that the read misses, since it comes later, has a higher dot, and shows where the last
-/// write wins. They belong to an actor of this restore and this node, which writes no key but with this entry: each try covers the earlier
-/// ones and nothing else, and a read tells them from the writes of clients.
+/// <para>
+/// The read misses the write of a client that is under way, or comes later through a node whose clock is behind. That write has to show
+/// where the last write wins, so the dots are not those of the present: they are right above what the read has found, and otherwise some
+/// seconds old (<see cref="Copies.Replica.EarlyReading"/>).
+/// </para>
+/// <para>
+/// The dots belong to an actor of this restore and this process, which writes no key but with this entry: each try covers the earlier ones
+/// and nothing else, and a read tells them from the writes of clients.
+/// </para>
 /// </remarks>
 internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinator, ICommandRunner commands)
 {
+    // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
+    private const ulong OfProcess = (1 << 24) - 1;
+
+    private readonly Lock _lock = new(); // guards _last
+    private HybridTime _last;
+
     /// <summary>Restores an entry. The problem is set if it is refused, or has to be sent again.</summary>
     public async Task<(Restored Outcome, string? Problem)> RestoreAsync(RestoreBatch batch, BackupEntry entry)
     {
@@ -54,7 +66,6 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry)
     {
         var (cluster, key, slot) = (parts.Cluster.Now, entry.Key, Slot.Of(entry.Key));
-        var readings = Enumerable.Range(0, Math.Max(1, entry.Versions.Length)).Select(_ => parts.Replica.NextReading()).ToArray();
         var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
         var reading = await coordinator.Reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
         if (reading.Container is not { } held)
@@ -67,7 +78,10 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         var (outcome, writes) = Decide(batch, entry with { Versions = versions }, entry.IsBare, held, now);
         if (outcome == Restored.Refused)
         {
-            return (outcome, "A collection, and a key whose last write wins, cannot show two values. Restore it with --to, or --replace.");
+            return (
+                outcome,
+                "A collection, a counter and a key whose last write wins cannot show two values. Restore with --to or --replace."
+            );
         }
 
         if (!writes || batch.IsDryRun)
@@ -75,32 +89,41 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
             return (outcome, null);
         }
 
-        parts.Replica.Adopt(held.Context.Floor);
-        return readings[0] <= held.Context.Floor
-            ? (Restored.Again, "The clock of this node is behind those of the others.")
-            : await WriteAsync(
-                cluster,
-                key,
-                ContainerOf(batch, versions, readings, outcome == Restored.Beside ? Container.Empty : held),
-                outcome,
-                deadline
-            );
+        var readings = Mint(Math.Max(1, versions.Length), held.Context.Floor, held.LastWrite?.Dot.Time ?? default);
+        var container = ContainerOf(batch, versions, readings, outcome == Restored.Beside ? Container.Empty : held);
+        return await WriteAsync(cluster, key, container, outcome, deadline);
+    }
+
+    // Returns ascending readings above some others, and above all that it has returned.
+    private HybridTime[] Mint(int count, params HybridTime[] lower)
+    {
+        var (readings, highest) = (new HybridTime[count], lower.Append(parts.Replica.EarlyReading).Max());
+        lock (_lock)
+        {
+            _last = highest > _last ? highest : _last;
+            for (var index = 0; index < count; index++)
+            {
+                readings[index] = _last = _last.Next;
+            }
+        }
+
+        return readings;
     }
 
     // Writes: true if the key's own record is to be written. For a collection that is the delete of what the key holds.
     private (Restored Outcome, bool Writes) Decide(RestoreBatch batch, BackupEntry entry, bool deletes, Container held, UnixTime now)
     {
-        var (siblings, generation) = (held.Siblings.ToArray(), GenerationOf(batch));
+        var siblings = held.Siblings.ToArray();
         var policy = parts.Cluster.Now.Topology.PolicyFor(entry.Key);
         var shown = Presentation.Values(held, policy, now);
         var isCollection = Presentation.HeadOf(held, now) is not null;
         var begun = UnixTime.From(batch.Begun);
-        if (Array.Exists(siblings, sibling => sibling.Dot.Actor.Generation != generation && sibling.Dot.Time.Physical > begun))
+        if (Array.Exists(siblings, sibling => !IsOf(batch, sibling.Dot) && sibling.Dot.Time.Physical > begun))
         {
             return (Restored.Newer, false);
         }
 
-        if (Array.Exists(siblings, sibling => sibling.Dot.Actor.Generation == generation))
+        if (Array.Exists(siblings, sibling => IsOf(batch, sibling.Dot)))
         {
             return (
                 deletes ? Restored.Deleted
@@ -108,6 +131,12 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
                 : Restored.Replaced,
                 false
             );
+        }
+
+        // Somebody has replaced an earlier try, through a node whose clock is behind.
+        if (Array.Exists(held.Context.Entries.ToArray(), dot => IsOf(batch, dot)))
+        {
+            return (Restored.Newer, false);
         }
 
         if (!deletes && (entry.Part is { } part ? HasExpired(part.ExpiresAt, now) : entry.Versions.Length == 0))
@@ -121,7 +150,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         }
 
         var isSame = !isCollection && entry.Part is null && !deletes && AreSame(entry.Versions, held, shown, now);
-        var hasOneValue = isCollection || entry.Part is not null || policy == ConflictPolicy.LastWriteWins;
+        var hasOneValue = isCollection || entry.Part is not null || policy == ConflictPolicy.LastWriteWins || held.Has(ValueKind.Counter);
         return batch.Mode switch
         {
             _ when isSame => (Restored.Same, false),
@@ -133,7 +162,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
 
     private Container ContainerOf(RestoreBatch batch, Value?[] versions, HybridTime[] readings, Container replaced)
     {
-        var actor = new ActorId(parts.Cluster.Now.Self, GenerationOf(batch));
+        var actor = new ActorId(parts.Cluster.Now.Self, (GenerationOf(batch) & ~OfProcess) | (parts.Replica.Actor.Generation & OfProcess));
         var counter = MergingCounter.Replacing(replaced, versions.LastOrDefault(), readings[0], UnixTime.From(parts.Time.GetUtcNow()));
         Sibling[] siblings =
         [
@@ -144,8 +173,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
                         version?.Bytes ?? default,
                         version?.ContentType,
                         version?.ExpiresAt is { } at ? UnixTime.From(at) : null,
-                        RequestIdOf(batch, index),
-                        counter is not null ? ValueKind.Counter
+                        RequestIdOf(batch, versions.Length - index), // from the last on, since the first may expire between two tries
+                            counter is not null ? ValueKind.Counter
                             : version is null ? ValueKind.Tombstone
                             : ValueKind.Bytes
                     )
@@ -185,7 +214,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         }
 
         var written = await gathering.DecideAsync();
-        parts.Replica.Adopt(written.TooLow);
+        _ = Mint(0, written.TooLow); // the next try is above that mark
         return written.State == WriteState.Done
             ? (outcome, null)
             : await AgainAsync(written.Newer, deadline, $"Too few owners of a key store it. {written.Detail}");
@@ -246,6 +275,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         new() { ExpiresAt = part.ExpiresAt, IsRaw = part.Type == CollectionType.Stream };
 
     private static ulong GenerationOf(RestoreBatch batch) => BinaryPrimitives.ReadUInt64LittleEndian(batch.Id.ToByteArray());
+
+    private static bool IsOf(RestoreBatch batch, Dot dot) => (dot.Actor.Generation ^ GenerationOf(batch)) <= OfProcess;
 
     // Tries through different nodes have different actors. Readers are shown one of the versions that have the same request id.
     private static Guid RequestIdOf(RestoreBatch batch, int version)

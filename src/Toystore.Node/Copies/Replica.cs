@@ -57,8 +57,14 @@ internal sealed partial class Replica(
     /// <summary>The reading of this node's clock. No floor is above it.</summary>
     public HybridTime Clock => Mint.Reading;
 
-    /// <summary>Returns a reading of the clock that is later than all before, and is never given out again.</summary>
-    public HybridTime NextReading() => Mint.MintAbove(default, Mint.Now).Time;
+    /// <summary>The actor under which this node mints.</summary>
+    public ActorId Actor => Mint.Actor;
+
+    /// <summary>An early reading above which members still take new writes: half a margin ago, or this node's mark.</summary>
+    public HybridTime EarlyReading =>
+        Rules.Marks is { } marks
+            ? new HybridTime(Math.Max(marks.Mark.Value, HybridTime.At(Mint.Now + (-marks.Margin / 2)).Value))
+            : HybridTime.At(Mint.Now);
 
     /// <summary>
     /// Advances the clock past a mark that another member has told, however far ahead that is: the clocks of all members had passed it.
