@@ -26,6 +26,9 @@ namespace Toystore.Simulation.Histories;
 /// </remarks>
 internal sealed class Expectations(History history, DotLedger ledger, Clocks clocks)
 {
+    /// <summary>True for the reads of a backup. They ask stand-ins too, and meet every write that W members have.</summary>
+    public bool AsksAllMembers { get; init; }
+
     /// <summary>
     /// The fact that makes a read by <paramref name="r"/> owners that begins at <paramref name="begin"/> know of a write; null if there is
     /// none. <paramref name="also"/>: dots that the same owners must not have lost.
@@ -160,9 +163,19 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     // A read meets one of those who know: their number and its own exceed that of the owners. Where owners change only quorums are handed
     // on, and only as long as no disk is lost that would not say so.
     private bool Meet(KeyHistory key, Fact fact, int lost, int r) =>
-        history.IsElastic
+        AsksAllMembers ? MeetAnywhere(key, fact, lost)
+        : history.IsElastic
             ? fact.IsWhole && lost == 0 && r >= key.Quorums.Reads && key.Quorums.Reads + key.Quorums.Writes > key.Quorums.Copies
-            : fact.Copies - lost + r > key.Quorums.Copies;
+        : fact.Copies - lost + r > key.Quorums.Copies;
+
+    // A stand-in does not say what it has lost, and an owner is not given back what only stand-ins have beside it.
+    private bool MeetAnywhere(KeyHistory key, Fact fact, int lost) =>
+        fact.By is WriteOp { Outcome: WriteOutcome.Done { StandIns: > 0 } done } write
+            ? done.Copies >= key.Quorums.Writes
+                && lost == 0
+                && !write.Dots.Exists(dot => ledger.LossesOf(dot).Count + ledger.HintLossesOf(dot).Count > 0)
+        : history.IsElastic ? fact.IsWhole && lost == 0
+        : fact.Copies - lost >= key.Quorums.Writes;
 
     private void JudgeSiblings(KeyHistory key, ReadOp read)
     {

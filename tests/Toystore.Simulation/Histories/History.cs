@@ -376,7 +376,8 @@ internal sealed class History
         }
     }
 
-    private void Show(ReadOp read, Value value)
+    /// <summary>Notes that a read shows a value: whose it is, or that it is nobody's.</summary>
+    public void Show(ReadOp read, Value value)
     {
         var name = NameIn(value.Bytes.Span);
         if (!_byName.TryGetValue(name, out var write))

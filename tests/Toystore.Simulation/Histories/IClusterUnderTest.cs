@@ -42,6 +42,9 @@ internal interface IClusterUnderTest
     /// <summary>What clients do to counters that merge; null if there are none.</summary>
     CounterPlan? Counters => null;
 
+    /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
+    BackupPlan? Backups => null;
+
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }
 

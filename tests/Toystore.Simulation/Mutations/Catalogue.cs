@@ -27,6 +27,7 @@ internal static class Catalogue
             BatchMutations.All,
             CollectionMutations.All,
             CounterMutations.All,
+            BackupMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

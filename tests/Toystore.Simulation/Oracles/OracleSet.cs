@@ -25,6 +25,7 @@ internal sealed class OracleSet
         Levels = new Levels(cluster);
         _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
         var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
+        (Backups, Restores) = (new Backups(cluster, History, items), new Restores(cluster, History));
         History.Oracles = _oracles = [
             new Allocation(cluster),
             new Transfers(cluster, History),
@@ -55,6 +56,7 @@ internal sealed class OracleSet
             new BatchesWhole(cluster, commands, items),
             new NothingLeft(cluster, History, commands),
             new CountersMerge(cluster, History, History.Counters),
+            Restores,
             new Membership(cluster),
             new RolledBackDisks(cluster),
             new Refilled(cluster, History),
@@ -65,6 +67,12 @@ internal sealed class OracleSet
 
     /// <summary>What clients asked and were told.</summary>
     public History History { get; }
+
+    /// <summary>What backups must and must not have.</summary>
+    public Backups Backups { get; }
+
+    /// <summary>What restores write, and what they must leave.</summary>
+    public Restores Restores { get; }
 
     /// <summary>What programs of the release before can read, and when they can come back.</summary>
     public Levels Levels { get; }

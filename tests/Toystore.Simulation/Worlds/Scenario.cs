@@ -60,10 +60,14 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         );
         _faults.Schedule(faults);
         var workload = new Workload(world, world.Oracles.History, world.Shape.Work);
-        await workload.RunAsync();
+        var backups = world.Backups is { } plan ? new BackupOperator(world, plan, workload.Keys) : null;
+        var working = workload.RunAsync();
+        var backingUp = backups?.RunAsync(() => working.IsCompleted) ?? Task.CompletedTask;
+        await working;
         await _faults.EndAsync();
         _isOver = true;
         await watching;
+        await backingUp;
         await _upgrades.EndAsync();
 
         // What comes late comes into a world in which floors have risen.
@@ -76,6 +80,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await new Standstill(world, workload, world.For("standstill")).RunAsync();
         await _reshaping.EndAsync(); // what was changed then moves slots again
         await world.Oracles.EndAsync();
+        await (backups?.EndAsync() ?? Task.CompletedTask);
         foreach (var node in world.Nodes)
         {
             await node.StopAsync();

@@ -73,6 +73,12 @@ internal sealed record Shape
     /// <summary>From this seed on clients work on counters that merge.</summary>
     public const ulong FirstCounting = 17_000_000;
 
+    /// <summary>From this seed on the cluster is backed up and restored while clients work.</summary>
+    public const ulong FirstBackedUp = 19_000_000;
+
+    /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
+    public BackupPlan? Backups { get; init; }
+
     /// <summary>What clients do to counters that merge; null if there are none.</summary>
     public CounterPlan? Counters { get; init; }
 
@@ -234,6 +240,11 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
         };
+        if (seed >= FirstBackedUp)
+        {
+            return Themes.BackUp(shape, Chance.For(seed, "theme of backups"));
+        }
+
         if (seed >= FirstCounting)
         {
             return Themes.Count(shape, Chance.For(seed, "counters"));
@@ -293,7 +304,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}; faults: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Backups is null ? "" : $"; {Backups}")}; faults: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

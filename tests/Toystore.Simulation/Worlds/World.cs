@@ -146,6 +146,8 @@ internal sealed class World : IClusterUnderTest
 
     public CounterPlan? Counters => Shape.Counters;
 
+    public BackupPlan? Backups => Shape.Backups;
+
     public WriteDurability Durability => Shape.Durability;
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;
