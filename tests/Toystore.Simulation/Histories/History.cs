@@ -226,13 +226,14 @@ internal sealed class History
             : null;
     }
 
-    // Its coordinator gives up on owners after half of the time, or when none is left to ask.
+    // Its coordinator gives up on owners after half of the time, or when none is left to ask. For a moment after trouble it may
+    // still hold an owner to be gone, and ask stand-ins.
     private bool HeardEnough(WriteOp write) =>
         write.Attempts == 1
         && write.Options.Timeout is { } patience
         && write.EndedAt - write.SentAt < patience / write.Timeouts * 0.4
         && _cluster.TogetherSince is { } since
-        && since <= write.SentAt;
+        && since + (_cluster.Nodes > Of(write.Key).Quorums.Copies ? TimeSpan.FromSeconds(1) : TimeSpan.Zero) <= write.SentAt;
 
     /// <summary>A client is about to read.</summary>
     public ReadOp BeginRead(int client, int node, Key key, ReadOptions options)

@@ -251,4 +251,8 @@ public sealed class SeedTests
 
     [Fact]
     public void A_share_that_a_set_has_taken_away_does_not_come_back() => Assert.Null(Replay.Failure(17_000_041));
+
+    [Fact]
+    public void A_backup_may_have_a_value_that_a_write_did_not_replace_since_its_owner_had_just_come_back() =>
+        Assert.Null(Replay.Failure(19_000_350));
 }
