@@ -69,7 +69,9 @@ internal static class BackupComparison
                 var measuring = cluster.TryBenchAsync(Doors, open);
                 await Task.Delay(TimeSpan.FromSeconds(1));
                 using var work = Begin(
-                    verb == "backup" ? [verb, Path.Combine(place.FullName, $"{pair}")] : [verb, place.FullName, "--to", $"{pair}/"]
+                    verb == "backup"
+                        ? [verb, Path.Combine(place.FullName, $"{pair}")]
+                        : [verb, place.FullName, "--anew", "--to", $"{pair}/"]
                 );
                 var busy = await measuring;
                 if (work.HasExited)

@@ -22,6 +22,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
     {
         var heads = HeadsOf(item);
         return commands.CommandsOf(item.Key).Any(command => MayRemove(command, item, heads))
+            || commands.ItemsOf(item.Key).Any(later => HasReplaced(later, item) && MayBeGone(later))
             || commands
                 .VersionsOf(item.Key)
                 .Any(version =>
@@ -114,6 +115,14 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
                 .Ledger.OwnersOf(record)
                 .Select(owner => $"{DotLedger.IdOf(owner)} has {history.Ledger.Visible(owner, record).Container}")
         );
+
+    // A field that was written again goes with its later value, whose removal need not know the earlier one.
+    private static bool HasReplaced(Item later, Item item) =>
+        later.Field == item.Field
+        && item.Versions is [.., var last]
+        && later.Versions is [var first, ..]
+        && first.Moment > last.Moment
+        && first.Follows(last);
 
     // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
     private bool IsStrict(CommandOp read) =>

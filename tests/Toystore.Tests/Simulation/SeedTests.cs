@@ -249,6 +249,11 @@ public sealed class SeedTests
     public void A_tombstone_in_an_unreadable_block_is_mended_after_the_other_owners_have_swept_it() =>
         Assert.Null(Replay.Failure(15_007_283));
 
+    [Theory]
+    [InlineData(15_005_455)]
+    [InlineData(15_014_780)]
+    public void A_field_that_was_written_again_goes_with_its_later_value(ulong seed) => Assert.Null(Replay.Failure(seed));
+
     [Fact]
     public void A_share_that_a_set_has_taken_away_does_not_come_back() => Assert.Null(Replay.Failure(17_000_041));
 
