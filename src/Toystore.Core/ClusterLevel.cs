@@ -54,7 +54,8 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfReplacing => "Keys can have the policy `replace`: writing twice leaves the later value.",
             OfCollections =>
                 "Redis clients get hashes, sets, sorted sets, lists, streams, transactions and scripts. Keys can have the policy `counters`.",
-            OfAccess => "The cluster can have users, each with rights of their own. Nodes with `--disk-key` wrap the secrets on their disks.",
+            OfAccess =>
+                "The cluster can have users, each with rights of their own, and backups. Nodes with `--disk-key` wrap the secrets on their disks.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }
