@@ -115,7 +115,14 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
             }
 
             (_ordered, _run) = (isOrdered ? new() : _ordered, null);
-            await await Task.WhenAny(_ordered.Task, Task.Delay(pause, cluster.Time, cancellationToken));
+            try
+            {
+                await _ordered.Task.WaitAsync(pause, cluster.Time, cancellationToken);
+            }
+            catch (TimeoutException)
+            {
+                // Nobody has ordered a backup; one may be due.
+            }
         }
     }
 

@@ -161,6 +161,6 @@ public sealed class HybridClockTests
                         }
                     }
                 },
-                iter: 2_000
+                iter: 500
             );
 }

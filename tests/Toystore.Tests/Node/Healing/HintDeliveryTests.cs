@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
@@ -221,13 +222,14 @@ public sealed class HintDeliveryTests
                 );
                 await cluster.PassAsync(1_000);
                 Assert.Equal(2, HintsAt(cluster, holder));
-                await cluster.PassAsync(TimeSpan.FromHours(26).TotalMilliseconds);
+                await cluster.PassAsync(TimeSpan.FromHours(2).TotalMilliseconds);
                 Assert.Equal(1, HintsAt(cluster, holder));
                 Assert.Equal([(cluster.Nodes[away].Id, Slot.Of(K))], missed);
                 await cluster.StartAsync(away);
                 await cluster.PassAsync(10_000);
                 Assert.Equal(2, await CountAsync(cluster, away)); // one by its hint, the other by an exchange
-            }
+            },
+            static options => options.HintAgeMax = TimeSpan.FromMinutes(30)
         );
 
     [Fact]
@@ -267,7 +269,8 @@ public sealed class HintDeliveryTests
             }
         );
 
-    private static void Run(Func<TestCluster, int, int, Task> scenario) => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+    private static void Run(Func<TestCluster, int, int, Task> scenario, Action<ToystoreOptions>? set = null) =>
+        TestCluster.Run(new ClusterShape(Members: 5) { Set = set }, async cluster =>
         {
             var standIns = cluster.Nodes[0].Engine.Snapshot.Ring.PreferenceList(Slot.Of(K)).StandIns.GetEnumerator();
             Assert.True(standIns.MoveNext());
