@@ -24,6 +24,8 @@ internal sealed class NodeEngine : IAsyncDisposable
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan GreetTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ForwardedTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ForwardedPause = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeBasis _basis;
     private readonly NodeSeams _seams;
@@ -218,6 +220,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         if (Membership is not null)
         {
             await Alarm.EndsBeforeAsync(farewell, within, _basis.Wheel);
+            await FinishForwardedAsync();
             await Membership.DisposeAsync();
         }
 
@@ -234,6 +237,19 @@ internal sealed class NodeEngine : IAsyncDisposable
         await _seams.Store.DisposeAsync();
         _basis.Wheel.Dispose();
         _stopping.Dispose();
+    }
+
+    // A forwarded write that is cut off has an unknown outcome. Members forward no more after the farewell, but a request may still be
+    // on its way here, or an answer on its way out: so this ends only when none was under way at both ends of a pause.
+    private async Task FinishForwardedAsync()
+    {
+        var deadline = Deadline.After(ForwardedTimeout, _seams.Time);
+        for (var isQuiet = false; !isQuiet && !deadline.HasPassed(_seams.Time); )
+        {
+            var before = _service.Forwarded;
+            await Task.Delay(ForwardedPause, _seams.Time);
+            isQuiet = before + _service.Forwarded == 0;
+        }
     }
 
     private ValueTask<bool> EndsBeforeAsync(Task task, TimeSpan timeout) =>

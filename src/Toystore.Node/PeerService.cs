@@ -39,6 +39,11 @@ internal sealed partial class PeerService(
 {
     private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
 
+    private int _forwarded;
+
+    /// <summary>The number of clients' writes and commands that other nodes have forwarded to this one, and that have not ended.</summary>
+    public int Forwarded => Volatile.Read(ref _forwarded);
+
     /// <inheritdoc/>
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
     {
@@ -122,9 +127,30 @@ internal sealed partial class PeerService(
             basis.Foreground.Serve();
         }
 
-        return call.Request is PeerRequest.Many many
+        var answer = call.Request is PeerRequest.Many many
             ? AnswerAsync(snapshot, call, many, cancellationToken)
             : AnswerAsync(snapshot, call, cancellationToken);
+        return
+            call.Request
+                is PeerRequest.CoordinateWrite
+                    or PeerRequest.RunJobs
+                    or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] }
+            ? CountedAsync(answer)
+            : answer;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> CountedAsync(ValueTask<PeerReply> answer)
+    {
+        Interlocked.Increment(ref _forwarded);
+        try
+        {
+            return await answer;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _forwarded);
+        }
     }
 
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>

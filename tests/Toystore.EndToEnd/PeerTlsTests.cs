@@ -54,12 +54,9 @@ public sealed class PeerTlsTests : RealProcessTests
             foreach (var node in cluster.Nodes)
             {
                 var other = cluster.Nodes.First(other => other != node);
-                load.Drained = node;
-                (await other.RunAsync("drain", node.Id)).Expect(0);
                 await node.StopAsync(Cancel);
                 Use(mode, node);
                 await node.StartAsync(Cancel);
-                load.Drained = null;
                 await RealCluster.UntilStatusAsync(other, "all is well", status => status.Healthy, Cancel);
                 (await other.RunAsync("hints", "wait")).Expect(0);
             }
@@ -97,9 +94,6 @@ public sealed class PeerTlsTests : RealProcessTests
         private int _requests;
         private int _again;
 
-        /// <summary>The node that is not asked, as behind a load balancer that looks at /health/ready.</summary>
-        public RealNode? Drained { get; set; }
-
         public ConcurrentQueue<string> Failures { get; } = new();
 
         public async Task RunAsync(int client)
@@ -132,8 +126,7 @@ public sealed class PeerTlsTests : RealProcessTests
             _nodes.ForEach(node => node.Dispose());
         }
 
-        private ToystoreHttpClient NodeFor(int turn) =>
-            _nodes[(cluster.Nodes[turn % _nodes.Count] == Drained ? turn + 1 : turn) % _nodes.Count];
+        private ToystoreHttpClient NodeFor(int turn) => _nodes[turn % _nodes.Count];
 
         private async Task SendAsync<T>(int turn, Func<IToystore, ValueTask<T>> send, Predicate<T> isDone)
         {

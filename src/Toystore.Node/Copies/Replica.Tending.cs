@@ -74,7 +74,10 @@ internal sealed partial class Replica
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="lastWriteWins">True if the last write wins under the key.</param>
-    /// <returns>The outcome of the write; null if there was nothing to do, or if the record cannot be judged now.</returns>
+    /// <returns>
+    /// The outcome of the write, or a failure if the disk gives no answer about the record. Null if there was nothing to do, or if the
+    /// record cannot be judged until it is written again.
+    /// </returns>
     public ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins) => SweepAsync(key, lastWriteWins, null);
 
     /// <summary>
@@ -104,7 +107,7 @@ internal sealed partial class Replica
             var swept = (isOrphan is null ? known : known.Without(isOrphan)).Swept(floor.Time.Physical, lastWriteWins);
             if (current.Unknowing || current.Trouble != RecordTrouble.None || !IsSmaller(swept, current.Container, floor.Time))
             {
-                return null;
+                return current.Trouble == RecordTrouble.Unreadable ? StoreWrite.Failed : null;
             }
 
             var next = new HeldContainer(swept, Unknowing: false);

@@ -249,6 +249,9 @@ public sealed class SeedTests
     public void A_tombstone_in_an_unreadable_block_is_mended_after_the_other_owners_have_swept_it() =>
         Assert.Null(Replay.Failure(15_007_283));
 
+    [Fact]
+    public void A_tombstone_that_cannot_be_read_at_its_sweep_is_swept_later() => Assert.Null(Replay.Failure(15_013_255));
+
     [Theory]
     [InlineData(15_005_455)]
     [InlineData(15_014_780)]

@@ -34,13 +34,20 @@ public sealed class SteeredPeersTests
     [Theory]
     [InlineData(MemberState.Suspect)]
     [InlineData(MemberState.Dead)]
-    [InlineData(MemberState.Left)]
     public async Task The_first_answer_after_a_verdict_brings_a_member_back(MemberState state)
     {
         _links.LastAnswer = 101;
         _verdict = Held(state, since: 100);
         Assert.Equal(PeerState.Up, Peers.Health(Other).State);
         Assert.Same(PeerReply.Overloaded.Instance, await AskAsync(Request));
+    }
+
+    [Fact]
+    public async Task The_last_answers_of_a_member_that_has_left_do_not_bring_it_back()
+    {
+        _links.LastAnswer = 101;
+        _verdict = Held(MemberState.Left, since: 100);
+        Assert.IsType<PeerReply.Unreachable>(await AskAsync(Request));
     }
 
     [Theory]
