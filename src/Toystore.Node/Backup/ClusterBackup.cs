@@ -9,9 +9,10 @@ namespace Toystore.Node.Backup;
 internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordinator, LocalSlots local, ICommandRunner commands)
     : IClusterBackup
 {
-    // The work for a key or an element, as the number of bytes that cost as much.
+    // The work for a key or an element, as the number of bytes whose healing costs as much. A restored key is a quorum read and a
+    // synced write: 0.1 ms of processor time or more, in which healing moves 6 KB.
     private const int CostOfRead = 200;
-    private const int CostOfWrite = 2000;
+    private const int CostOfWrite = 6000;
 
     private const int HoweverBusy = 512 << 10;
     private const int EntriesAtOnceMax = 256;
