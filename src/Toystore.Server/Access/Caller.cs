@@ -24,7 +24,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
     public string Name => Now.Name;
 
     /// <summary>The rights at this moment; null for a stranger.</summary>
-    public Permit? Permit => identity.Session?.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
+    public Permit? Permit => identity.Session is { } session && session.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
 
     /// <summary>True unless the client is a stranger.</summary>
     public bool IsIn => Permit is not null;
