@@ -36,6 +36,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private readonly Lock _lock = new();
     private readonly RecordIndex _index = new();
     private readonly SlotState[] _slots = new SlotState[Slot.Count];
+    private readonly UnsavedList[] _unsaved = new UnsavedList[Slot.Count];
     private readonly List<nint> _saving = [];
     private RecordEntry* _oldest;
     private RecordEntry* _newest;
@@ -181,12 +182,15 @@ internal sealed unsafe class RecordTable(long bytesMax)
     {
         lock (_lock)
         {
-            ref var state = ref _slots[slot.Index];
-            for (var entry = state.Unsaved; entry is not null; entry = entry->NextUnsaved)
+            while (!_unsaved[slot.Index].IsEmpty)
             {
+                var entry = _unsaved[slot.Index].Take();
+                entry->IsListed = false;
+                _unsavedBytes -= entry->IsBeingSaved ? 0 : entry->Cost;
                 Remove(entry);
             }
 
+            ref var state = ref _slots[slot.Index];
             Outdate(ref state);
             state.IsWhole = true;
         }
@@ -227,10 +231,10 @@ internal sealed unsafe class RecordTable(long bytesMax)
             }
 
             _index.Clear();
+            Array.Clear(_unsaved);
             foreach (ref var state in _slots.AsSpan())
             {
                 Outdate(ref state);
-                state.Unsaved = null;
             }
 
             (_bytes, _unsavedBytes, _removedBytes) = (0, 0, 0);
@@ -248,16 +252,14 @@ internal sealed unsafe class RecordTable(long bytesMax)
         {
             for (; slot <= last && _saving.Count < enough; slot++)
             {
-                ref var state = ref _slots[slot];
-                for (; state.Unsaved is not null; state.Unsaved = state.Unsaved->NextUnsaved)
+                while (!_unsaved[slot].IsEmpty)
                 {
                     if (mayCut && _saving.Count == enough)
                     {
                         return slot;
                     }
 
-                    var entry = state.Unsaved;
-                    RecordEntry.Prefetch(entry->NextUnsaved);
+                    var entry = _unsaved[slot].Take();
                     entry->IsListed = false;
                     entry->IsBeingSaved = true;
                     _saving.Add((nint)entry);
@@ -331,8 +333,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         {
             _unsavedBytes += entry->IsBeingSaved ? 0 : entry->Cost;
             entry->IsListed = true;
-            entry->NextUnsaved = _slots[entry->Slot].Unsaved;
-            _slots[entry->Slot].Unsaved = entry;
+            _unsaved[entry->Slot].Add(entry);
         }
     }
 
@@ -399,7 +400,6 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
     private struct SlotState
     {
-        public RecordEntry* Unsaved; // the first of a list
         public int Writes;
         public int Era; // saved records of an earlier era are forgotten
         public bool IsWhole;

@@ -165,6 +165,53 @@ public sealed class RecordTableTests : IDisposable
         Assert.Equal(pieces, found);
     }
 
+    [Fact]
+    public void The_records_of_a_large_slot_are_saved_near_their_neighbours_and_none_is_missed_that_comes_meanwhile()
+    {
+        var table = new RecordTable(64 << 20);
+        var (written, saved) = (0, new List<ulong>());
+        WriteMore(20_000);
+        for (; table.UnsavedBytes > 0; table.EndSaving(areSaved: true))
+        {
+            table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, key, _) => saved.Add(StoreOrder.HashOf(key).Value));
+            WriteMore(written < 20_100 ? 1 : 0);
+        }
+
+        table.Clear();
+        Assert.Equal((written, written), (saved.Count, saved.Distinct().Count()));
+        var jumps = saved.Zip(saved.Skip(1)).Count(static pair => pair.First >> 56 != pair.Second >> 56);
+        Assert.InRange(jumps, 0, written / 10);
+
+        void WriteMore(int count)
+        {
+            for (var end = written + count; written < end; written++)
+            {
+                table.Write(
+                    new StoreBatch().Put(StoreKey.Data($"{{hot}}{written}"), new byte[1]).Changes,
+                    new ShardShare(0, 1),
+                    areSaved: false
+                );
+            }
+        }
+    }
+
+    [Fact]
+    public void The_unsaved_records_of_a_dropped_slot_are_not_saved_and_take_no_room()
+    {
+        Write("{hot}1", "one", isSaved: false);
+        Assert.Equal(
+            ["one"],
+            Save(meanwhile: () =>
+            {
+                Write("{hot}1", "two", isSaved: false);
+                Write("{hot}2", "two", isSaved: false);
+                _table.Drop(Slot.Of("hot"));
+            })
+        );
+        Assert.Equal(0, _table.UnsavedBytes);
+        Assert.Empty(Save());
+    }
+
     private List<string> Save(Action? meanwhile = null, bool succeeds = true)
     {
         var saved = new List<string>();

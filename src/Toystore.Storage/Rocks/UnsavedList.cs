@@ -1,0 +1,52 @@
+namespace Toystore.Storage.Rocks;
+
+/// <summary>
+/// The unsaved entries of one slot. Where they are many, as the elements of a large collection are, they come out roughly in the order of
+/// the database. Its write buffer is a skip list, in which a key far from the last one costs a dozen misses of the processor's cache.
+/// </summary>
+internal unsafe struct UnsavedList
+{
+    private const int Few = 1024;
+    private const int PartBits = 10;
+
+    private nint _first; // of those that came while they were few
+    private nint[]? _parts; // the first of the others, for each range of hashes; null while there are none
+    private int _part; // the part to take from
+    private int _count;
+
+    /// <summary>True if there is no entry.</summary>
+    public readonly bool IsEmpty => _count == 0;
+
+    /// <summary>Adds an entry that is in no list.</summary>
+    public void Add(RecordEntry* entry)
+    {
+        ref var first = ref _first;
+        if (_count++ >= Few || _parts is not null)
+        {
+            first = ref (_parts ??= new nint[1 << PartBits])[StoreOrder.HashOf(entry->Key).Leaf(PartBits)];
+        }
+
+        entry->NextUnsaved = (RecordEntry*)first;
+        first = (nint)entry;
+    }
+
+    /// <summary>Removes the next entry, and returns it. The list must not be empty.</summary>
+    public RecordEntry* Take()
+    {
+        while (_first == 0 && _parts![_part] == 0)
+        {
+            _part = (_part + 1) % _parts.Length;
+        }
+
+        ref var first = ref _first != 0 ? ref _first : ref _parts![_part];
+        var entry = (RecordEntry*)first;
+        first = (nint)entry->NextUnsaved;
+        RecordEntry.Prefetch(entry->NextUnsaved);
+        if (--_count == 0)
+        {
+            this = default;
+        }
+
+        return entry;
+    }
+}
