@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
@@ -59,12 +60,19 @@ public sealed class TransactionTests : IAsyncLifetime
     {
         await using var client = _server.Connect();
         await using var other = _server.Connect();
-        for (var round = 0; round < 50; round++)
+        for (var round = 0; round < 5; round++)
         {
-            await AskAsync(client, "DEL a b; RPUSH a 0");
-            await Task.WhenAll(client.AskAsync("RENAME a b"), AskAsync(other, "RPUSH a 1; PING; RPUSH a 2"));
+            var items = 5000; // so many that pushes come while they are copied
+            await AskAsync(client, $"DEL a b; RPUSH a{string.Concat(Enumerable.Repeat(" 0", items))}");
+            var renaming = Task.Run(() => client.AskAsync("RENAME a b"), Cancel); // a node in memory would end it on this thread
+            for (; !renaming.IsCompleted; items++)
+            {
+                await other.AskAsync("RPUSH a 1");
+            }
+
+            Assert.Equal("+OK", await renaming);
             var lengths = (await AskAsync(client, "LLEN a; LLEN b")).Split("; ");
-            Assert.Equal(3, lengths.Sum(static length => length[1] - '0'));
+            Assert.Equal(items, lengths.Sum(static length => int.Parse(length[1..], CultureInfo.InvariantCulture)));
         }
     }
 
