@@ -24,8 +24,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan GreetTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ForwardedTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ForwardedPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RequestsTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeBasis _basis;
     private readonly NodeSeams _seams;
@@ -210,17 +209,14 @@ internal sealed class NodeEngine : IAsyncDisposable
         }
     }
 
-    /// <summary>Says goodbye to the members, waits for the requests under way, and closes everything.</summary>
+    /// <summary>Waits for the requests under way, says goodbye to the members, and closes everything.</summary>
     public async ValueTask DisposeAsync()
     {
-        var within = Deadline.After(FarewellTimeout, _seams.Time);
-        var farewell = Membership?.LeaveAsync() ?? Task.CompletedTask;
-        await _requests.Router.DrainAsync(TimeSpan.FromSeconds(5));
+        await UntilAsync(() => Underway == 0, RequestsTimeout);
         _operators.Samples?.Dispose();
         if (Membership is not null)
         {
-            await Alarm.EndsBeforeAsync(farewell, within, _basis.Wheel);
-            await FinishForwardedAsync();
+            await HandOverAsync(Membership);
             await Membership.DisposeAsync();
         }
 
@@ -239,16 +235,21 @@ internal sealed class NodeEngine : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    // A forwarded write that is cut off has an unknown outcome. Members forward no more after the farewell, but a request may still be
-    // on its way here, or an answer on its way out: so this ends only when none was under way at both ends of a pause.
-    private async Task FinishForwardedAsync()
+    private async Task HandOverAsync(MembershipLoop membership)
     {
-        var deadline = Deadline.After(ForwardedTimeout, _seams.Time);
-        for (var isQuiet = false; !isQuiet && !deadline.HasPassed(_seams.Time); )
+        var handover = _requests.Coordination.Handover;
+        handover.Close();
+        await UntilAsync(() => handover.Underway == 0, _basis.Limits.Timeout);
+        handover.End();
+        await EndsBeforeAsync(membership.LeaveAsync(), FarewellTimeout);
+    }
+
+    private async Task UntilAsync(Func<bool> isReached, TimeSpan patience)
+    {
+        var deadline = Deadline.After(patience, _seams.Time);
+        while (!isReached() && !deadline.HasPassed(_seams.Time))
         {
-            var before = _service.Forwarded;
-            await Task.Delay(ForwardedPause, _seams.Time);
-            isQuiet = before + _service.Forwarded == 0;
+            await Task.Delay(TimeSpan.FromMilliseconds(5), _seams.Time);
         }
     }
 

@@ -39,11 +39,6 @@ internal sealed partial class PeerService(
 {
     private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
 
-    private int _forwarded;
-
-    /// <summary>The number of clients' writes and commands that other nodes have forwarded to this one, and that have not ended.</summary>
-    public int Forwarded => Volatile.Read(ref _forwarded);
-
     /// <inheritdoc/>
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
     {
@@ -127,31 +122,40 @@ internal sealed partial class PeerService(
             basis.Foreground.Serve();
         }
 
-        var answer = call.Request is PeerRequest.Many many
-            ? AnswerAsync(snapshot, call, many, cancellationToken)
-            : AnswerAsync(snapshot, call, cancellationToken);
-        return
-            call.Request
-                is PeerRequest.CoordinateWrite
-                    or PeerRequest.RunJobs
-                    or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] }
-            ? CountedAsync(answer)
-            : answer;
+        return call.Request is PeerRequest.CoordinateWrite or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] }
+            ? AnswerForwardedAsync(snapshot, call, cancellationToken)
+            : AnswerAllAsync(snapshot, call, cancellationToken);
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<PeerReply> CountedAsync(ValueTask<PeerReply> answer)
+    private async ValueTask<PeerReply> AnswerForwardedAsync(ClusterSnapshot snapshot, PeerCall call, CancellationToken cancellationToken)
     {
-        Interlocked.Increment(ref _forwarded);
+        var handover = requests.Coordination.Handover;
+        if (!handover.TryEnter())
+        {
+            if (call.Request is not PeerRequest.CoordinateWrite { Options.DependsOnValue: true })
+            {
+                return PeerReply.Overloaded.Instance;
+            }
+
+            await handover.Over;
+            return new PeerReply.Written(Handover.Stopping);
+        }
+
         try
         {
-            return await answer;
+            return await AnswerAllAsync(snapshot, call, cancellationToken);
         }
         finally
         {
-            Interlocked.Decrement(ref _forwarded);
+            handover.Leave();
         }
     }
+
+    private ValueTask<PeerReply> AnswerAllAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
+        call.Request is PeerRequest.Many many
+            ? AnswerAsync(snapshot, call, many, cancellationToken)
+            : AnswerAsync(snapshot, call, cancellationToken);
 
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
         call.Request switch

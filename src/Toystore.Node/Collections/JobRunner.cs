@@ -5,6 +5,7 @@ using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
@@ -63,10 +64,31 @@ internal sealed class JobRunner
 
     /// <summary>Answers a node that has sent jobs.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, ulong since, Deadline deadline) =>
-        JobCodec.DecodeJobs(request.Jobs) is not { } batch ? new PeerReply.Failed("the jobs cannot be read by this release")
-        : await RunAsync(request.Slot, batch, since, deadline) is { } replies ? new PeerReply.Ran(JobCodec.Encode(replies))
-        : new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
+    public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, ulong since, Deadline deadline)
+    {
+        if (JobCodec.DecodeJobs(request.Jobs) is not { } batch)
+        {
+            return new PeerReply.Failed("the jobs cannot be read by this release");
+        }
+
+        var handover = batch.IsWrite ? _coordination.Handover : null;
+        if (handover?.TryEnter() == false)
+        {
+            await handover.Over;
+            return new PeerReply.Refused(StoreWrite.Overloaded, Handover.Stopping.Detail);
+        }
+
+        try
+        {
+            return await RunAsync(request.Slot, batch, since, deadline) is { } replies
+                ? new PeerReply.Ran(JobCodec.Encode(replies))
+                : new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
+        }
+        finally
+        {
+            handover?.Leave();
+        }
+    }
 
     // Holds the reply back while the key has the version that the asking node knows. A wait takes nothing, so that an element is never
     // popped for a client that has left.

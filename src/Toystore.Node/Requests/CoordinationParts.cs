@@ -27,6 +27,9 @@ internal sealed record CoordinationParts(
     /// <summary>The measure of the time that clients' requests take, which limits background work.</summary>
     public Foreground Foreground { get; init; } = new(Time);
 
+    /// <summary>The writes that other nodes have forwarded to this one.</summary>
+    public Handover Handover { get; } = new();
+
     /// <summary>The source of random numbers.</summary>
     public required NodeRandom Random { get; init; }
 

@@ -259,7 +259,7 @@ internal sealed partial class Router
         return refused ?? coordinator.Unwritable();
     }
 
-    // MayBeAlive: true if the node does not refuse connections.
+    // MayBeAlive: true unless the node refuses connections, or has ended its steps because it stops.
     private async ValueTask<(WriteOutcome? Outcome, bool MayBeAlive)> CallToWriteAsync(
         ClusterSnapshot snapshot,
         NodeId node,
@@ -270,7 +270,7 @@ internal sealed partial class Router
     )
     {
         var (outcome, wasReached) = await AskToWriteAsync(snapshot, node, key, value, options, deadline);
-        return (outcome, wasReached || parts.Peers.Health(node).State != PeerState.Refusing);
+        return (outcome, outcome != Handover.Stopping && (wasReached || parts.Peers.Health(node).State != PeerState.Refusing));
     }
 
     // WasReached: true if the node was sent the request. No outcome: the owners have changed, nothing was stored, and this node has the

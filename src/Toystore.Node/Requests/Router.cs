@@ -141,16 +141,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     /// <summary>Returns the lengths of the queues of clients' requests.</summary>
     public IEnumerable<QueueReading> Queues() => [new("requests of clients", Underway, parts.Limits.RequestsMax), .. coordinator.Queues()];
 
-    /// <summary>Waits until no request is under way any more, but no longer than <paramref name="patience"/>.</summary>
-    public async Task DrainAsync(TimeSpan patience)
-    {
-        var deadline = Deadline.After(patience, parts.Time);
-        while (Underway > 0 && !deadline.HasPassed(parts.Time))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), parts.Time);
-        }
-    }
-
     // A write cannot be cancelled: a client that stops waiting does not know how it ends, and the owners do not stop.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome> AcceptWriteAsync(Key key, Value? value, WriteOptions options)

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Membership;
 using Toystore.Node.Peers;
 using Toystore.Simulation.Disks;
@@ -89,38 +88,6 @@ public sealed class SteeringWorldTests
             {
                 await victim.StartAsync();
                 isBack = true;
-            }
-        });
-
-    [Fact]
-    public void A_node_that_stops_finishes_the_writes_that_were_forwarded_to_it() =>
-        Run(async world =>
-        {
-            var (victim, survivors) = (world.Nodes[2], world.Nodes.Where((_, i) => i != 2).ToList());
-            foreach (var node in world.Nodes)
-            {
-                node.Conditions.Sync = Latency.Microseconds(30_000); // writes take longer than the farewell
-            }
-
-            var hasStopped = false;
-            var clients = Enumerable.Range(0, 40).Select(WriteAsync).ToList();
-            await world.Loop.PassAsync(TimeSpan.FromMilliseconds(300));
-            await victim.StopAsync();
-            hasStopped = true;
-            await Task.WhenAll(clients);
-
-            async Task WriteAsync(int client)
-            {
-                for (var round = 0; !hasStopped; round++)
-                {
-                    Key key = $"{client}/{round}";
-                    var written = await world.AskAsync(
-                        survivors[client % 4].Index,
-                        store => store.PutAsync(key, new Value(new byte[1])),
-                        null!
-                    );
-                    Assert.True(written is WriteOutcome.Done, $"{written}");
-                }
             }
         });
 

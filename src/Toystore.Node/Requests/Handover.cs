@@ -1,0 +1,44 @@
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// The writes that other nodes forward to this one, so that a node which stops can hand them over to the next owners. A write that is cut
+/// off has an unknown outcome, and two owners that run steps of one key at the same time may give out a number twice. So a node first
+/// begins no more writes and finishes the others. Only then does it refuse steps, and tell the members that it leaves.
+/// </summary>
+internal sealed class Handover
+{
+    /// <summary>The outcome by which the sender of a step knows that it may turn to the next owner.</summary>
+    public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.");
+
+    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _underway;
+    private bool _isClosed;
+
+    /// <summary>The number of forwarded writes that have begun and not ended.</summary>
+    public int Underway => Volatile.Read(ref _underway);
+
+    /// <summary>Completes when steps may be refused.</summary>
+    public Task Over => _over.Task;
+
+    /// <summary>Counts a write as under way until <see cref="Leave"/>. False if it must not begin.</summary>
+    public bool TryEnter()
+    {
+        Interlocked.Increment(ref _underway);
+        if (!Volatile.Read(ref _isClosed))
+        {
+            return true;
+        }
+
+        Leave();
+        return false;
+    }
+
+    /// <summary>Ends a write that <see cref="TryEnter"/> has counted.</summary>
+    public void Leave() => Interlocked.Decrement(ref _underway);
+
+    /// <summary>Lets no more writes begin.</summary>
+    public void Close() => Interlocked.Exchange(ref _isClosed, true);
+
+    /// <summary>Notes that the writes under way have ended, or that their time is up.</summary>
+    public void End() => _over.TrySetResult();
+}
