@@ -24,7 +24,7 @@ internal sealed class CopyParts
         Untidy = new UntidySlots(basis.IsLastWriteWins);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log);
         Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks };
-        Life = new DiskLife(seams.Store, Mint, basis.Random.Next(), seams.Boot, seams.Time, seams.Log);
+        Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
         Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log);
         var rules = new CopyRules(Mint, siblings, seams.Log) { Marks = Marks, Cluster = basis.Cluster };

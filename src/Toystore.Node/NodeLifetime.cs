@@ -174,7 +174,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
         await Agreement.First;
         var topology = Agreement.Edition!.Topology;
         var setup = topology == _setup.Topology ? _setup : _setup with { Topology = topology, Ring = new(topology) };
-        var engine = _engine = new NodeEngine(setup, _options, _seams with { Network = _gate });
+        var engine = _engine = new NodeEngine(setup, _options, _seams with { Network = _gate, Disk = Agreement.Acceptor.Name.Disk });
         (engine.Introductions.FoundOlder, engine.Introductions.MustRead) = (Agreement.DoubtAsync, () => Agreement.Acceptor.MustRead);
         Agreement.Changed += Follow;
         Follow(Agreement.Edition!.Topology);

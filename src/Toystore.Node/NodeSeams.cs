@@ -57,6 +57,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The intervals at which the node looks for a topology, and for a newer one.</summary>
     public TopologyTiming Topology { get; init; } = new();
 
+    /// <summary>The id of the disk, which its acceptor has drawn; null for a node without one.</summary>
+    public DiskId? Disk { get; init; }
+
     /// <summary>The id of this start of the machine: what was not synced under another one may be lost.</summary>
     public Guid Boot { get; init; } = MachineBoot.Id;
 

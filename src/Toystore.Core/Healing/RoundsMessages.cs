@@ -111,13 +111,14 @@ public abstract record RoundsAnswer
 public readonly record struct SlotCount(uint Root, int Keys);
 
 /// <summary>A member's statement about its own disk.</summary>
-/// <param name="Life">A random number that the member's process drew when it started.</param>
+/// <param name="Life">The number of the member's process. Its upper half is that of the disk's id, its lower half is random. Earlier
+/// releases draw all of it, so that each of their processes seems to have another disk.</param>
 /// <param name="Tide">A number on the disk that only grows: at every start, and now and then while the member writes. If another member
 /// remembers a higher one, the disk is an older copy of itself.</param>
 /// <param name="IsNew">True if the disk was empty when this process started, and has taken no write yet.</param>
 public readonly record struct DiskWord(ulong Life, ulong Tide, bool IsNew);
 
 /// <summary>A member's memory of another member's disk.</summary>
-/// <param name="HasMet">True if it has heard of an earlier process of that member.</param>
-/// <param name="Tide">The highest tide that such a process told.</param>
+/// <param name="HasMet">True if it has heard of an earlier process of that member which may have had another disk.</param>
+/// <param name="Tide">The highest tide that any earlier process told; 0 if there was none.</param>
 public readonly record struct DiskMemory(bool HasMet, ulong Tide);

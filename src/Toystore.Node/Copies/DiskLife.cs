@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
+using Toystore.Core.Agreement;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -16,7 +17,7 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 /// <param name="store">The store on the disk.</param>
 /// <param name="mint">The source of clock readings.</param>
-/// <param name="life">A random number that identifies this process.</param>
+/// <param name="life">The number of this process (<see cref="NumberOf"/>).</param>
 /// <param name="boot">The identifier of this boot of the machine.</param>
 /// <param name="time">The clock for pauses between attempts to read.</param>
 /// <param name="logger">The logger.</param>
@@ -24,6 +25,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
 {
     private const byte Version = 1;
     private const int PayloadBytes = 26;
+    private const ulong DiskBits = 0xFFFF_FFFF_0000_0000;
 
     /// <summary>The store key of the record.</summary>
     public static readonly StoreKey Place = StoreKey.System("healing/life");
@@ -34,7 +36,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     private volatile bool _hasWritten;
     private volatile bool _hasWrittenSinceTide;
 
-    /// <summary>A random number that identifies this process.</summary>
+    /// <summary>The number of this process (<see cref="NumberOf"/>).</summary>
     public ulong Life => life;
 
     /// <summary>The current tide of the disk.</summary>
@@ -48,6 +50,12 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
 
     /// <summary>True if this process has written any key since the tide last rose.</summary>
     public bool HasWrittenSinceTide => _hasWrittenSinceTide;
+
+    /// <summary>Returns the number of a process: half of it is from the id of its disk, if that has one, and the rest is random.</summary>
+    public static ulong NumberOf(DiskId? disk, ulong drawn) => ((disk?.Value ?? drawn) & DiskBits) | (drawn & ~DiskBits);
+
+    /// <summary>True if the processes with these numbers had the same disk, or copies of one.</summary>
+    public static bool ShareDisk(ulong one, ulong other) => (one & DiskBits) == (other & DiskBits);
 
     /// <summary>Returns the tide in a record; 0 if the record is invalid.</summary>
     public static ulong TideOf(ReadOnlyMemory<byte> record) => Read(record)?.Tide ?? 0;

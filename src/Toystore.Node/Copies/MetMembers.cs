@@ -10,8 +10,8 @@ namespace Toystore.Node.Copies;
 /// older copy of its disk, or an empty one.
 /// </summary>
 /// <remarks>
-/// Stored under <c>healing/met</c>: u8 version 1, then for each member u64 id, u64 life, u64 tide, u8 1 if there was an earlier life, u64
-/// the highest tide of earlier lives. If the record is lost, this node remembers nobody, and others have to.
+/// Stored under <c>healing/met</c>: u8 version 1, then for each member u64 id, u64 life, u64 tide, u8 1 if an earlier life had another
+/// disk, u64 the highest tide of earlier lives. If the record is lost, this node remembers nobody, and others have to.
 /// </remarks>
 internal sealed class MetMembers(IStore store, TimeProvider time)
 {
@@ -60,17 +60,18 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
         try
         {
             var known = _met.TryGetValue(member.Value, out var found);
+            var hadOtherDisk = found.HadOtherDisk || !DiskLife.ShareDisk(found.Life, word.Life);
             var next =
                 !known ? new Met(word.Life, word.Tide, false, 0)
                 : found.Life == word.Life ? found with { Tide = Math.Max(found.Tide, word.Tide) }
-                : new Met(word.Life, word.Tide, true, Math.Max(found.Before, found.Tide));
+                : new Met(word.Life, word.Tide, hadOtherDisk, Math.Max(found.Before, found.Tide));
             if (!known || next != found)
             {
                 _met[member.Value] = next;
                 await WriteAsync();
             }
 
-            return new DiskMemory(next.HasEarlier, next.Before);
+            return new DiskMemory(next.HadOtherDisk, next.Before);
         }
         finally
         {
@@ -89,7 +90,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
             BinaryPrimitives.WriteUInt64LittleEndian(at, member);
             BinaryPrimitives.WriteUInt64LittleEndian(at[8..], met.Life);
             BinaryPrimitives.WriteUInt64LittleEndian(at[16..], met.Tide);
-            at[24] = met.HasEarlier ? (byte)1 : (byte)0;
+            at[24] = met.HadOtherDisk ? (byte)1 : (byte)0;
             BinaryPrimitives.WriteUInt64LittleEndian(at[25..], met.Before);
             at = at[MemberBytes..];
         }
@@ -121,5 +122,5 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
 
     private static ulong U64(ReadOnlyMemory<byte> bytes, int at) => BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span[at..]);
 
-    private readonly record struct Met(ulong Life, ulong Tide, bool HasEarlier, ulong Before);
+    private readonly record struct Met(ulong Life, ulong Tide, bool HadOtherDisk, ulong Before);
 }

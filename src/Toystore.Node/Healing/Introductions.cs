@@ -13,7 +13,8 @@ namespace Toystore.Node.Healing;
 /// <remarks>
 /// <b>Founding.</b> A node takes part in founding the cluster if its disk is new, no reachable member has heard of an earlier process of
 /// this node, and a majority of the members, this one among them, say that their disks are new, too, with nothing written since. This is
-/// decided once all reachable members have answered.
+/// decided once all reachable members have answered. A new disk counts as emptied only if an earlier process had another one: a founder
+/// that is killed before it has decided has forgotten nothing, and a cluster of two cannot do without its vote.
 /// </remarks>
 internal sealed class Introductions(
     Marks marks,
@@ -32,6 +33,7 @@ internal sealed class Introductions(
     private readonly TaskCompletionSource _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isRoundOver;
     private bool _wasHere;
+    private bool _hadOtherDisk;
     private bool _isDecided;
     private volatile bool _isOpen;
     private volatile bool _isEmptyingUnnoted; // the disk did not take the note that it was emptied
@@ -115,7 +117,7 @@ internal sealed class Introductions(
     {
         await met.MeetAsync(from, answer.Disk);
         Count(from, answer.Disk);
-        if (!answer.Memory.HasMet || await CompareAsync(from, answer.Memory.Tide))
+        if (answer.Memory == default || await CompareAsync(from, answer.Memory))
         {
             lock (_lock)
             {
@@ -150,12 +152,14 @@ internal sealed class Introductions(
     }
 
     // False if there is something to note, and the disk did not take it: then the member is asked again.
-    private async ValueTask<bool> CompareAsync(NodeId from, ulong remembered)
+    private async ValueTask<bool> CompareAsync(NodeId from, DiskMemory memory)
     {
+        var (hadOtherDisk, remembered) = memory;
         bool isEmptied;
         lock (_lock)
         {
-            isEmptied = (known.IsNew && !_wasHere) || _isEmptyingUnnoted;
+            isEmptied = (hadOtherDisk && known.IsNew && !_hadOtherDisk) || _isEmptyingUnnoted;
+            _hadOtherDisk |= hadOtherDisk;
             _wasHere = true;
         }
 
