@@ -7,7 +7,9 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed class Handover
 {
-    /// <summary>The outcome by which the sender of a step knows that it may turn to the next owner.</summary>
+    /// <summary>
+    /// The outcome by which the sender of a step knows that it may turn to the next owner. Its text is part of the peer protocol.
+    /// </summary>
     public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.");
 
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,5 +1,6 @@
 using System.Text;
 using Toystore.Node;
+using Toystore.Node.Requests;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
@@ -32,6 +33,10 @@ public sealed class HandoverTests
     [Fact]
     public void No_increment_of_a_field_fails_and_no_number_is_given_out_twice() =>
         AssertCounted(Run(static async (node, key) => Asking.Text(await node.Commands.RunAsync(Asking.WordsOf($"hincrby {key} field 1")))));
+
+    [Fact]
+    public void The_refusal_is_the_one_that_other_releases_recognize() =>
+        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Overloaded, "An owner of the key is stopping."), Handover.Stopping);
 
     private static void AssertCounted(List<(string Key, string Result)> answers) =>
         Assert.All(answers.GroupBy(static answer => answer.Key, static answer => answer.Result), static numbers =>
