@@ -13,7 +13,13 @@ namespace Toystore.Node.Collections;
 /// <summary>
 /// Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.
 /// </summary>
-internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator, CollectionCache cache, CollectionLoader loader)
+internal sealed class KeyOpener(
+    CoordinationParts parts,
+    Coordinator coordinator,
+    CollectionCache cache,
+    CollectionLoader loader,
+    CollectionTidier tidier
+)
 {
     /// <summary>
     /// Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.
@@ -41,6 +47,11 @@ internal sealed class KeyOpener(CoordinationParts parts, Coordinator coordinator
         )
         {
             return null;
+        }
+
+        if (isAlive && cached.Collection.Count == 0)
+        {
+            tidier.Note(key);
         }
 
         var isWhole = cached.WholeUnder is not null;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -46,6 +47,9 @@ internal sealed class Scrubber(
             Interlocked.Read(ref _records),
             Interlocked.Read(ref _bytes)
         );
+
+    /// <summary>The action that is told of each key with the head of a collection.</summary>
+    public Func<Key, ValueTask> FoundHead { get; set; } = static _ => default;
 
     /// <summary>True if scrubbing is switched on.</summary>
     public bool IsOn => limits.BytesPerSecond > 0;
@@ -125,9 +129,14 @@ internal sealed class Scrubber(
 
             foreach (var record in page.Records)
             {
-                if (replica.Decode(record).Unknowing)
+                var held = replica.Decode(record);
+                if (held.Unknowing)
                 {
                     mender.Add(record.Key.Key);
+                }
+                else if (held.Container.Has(ValueKind.Collection))
+                {
+                    await FoundHead(record.Key.Key);
                 }
             }
 

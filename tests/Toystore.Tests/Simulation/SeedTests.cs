@@ -252,6 +252,12 @@ public sealed class SeedTests
     [Fact]
     public void A_tombstone_that_cannot_be_read_at_its_sweep_is_swept_later() => Assert.Null(Replay.Failure(15_013_255));
 
+    [Fact]
+    public void A_head_whose_elements_were_never_stored_is_removed() => Assert.Null(Replay.Failure(15_042_326));
+
+    [Fact]
+    public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
+
     [Theory]
     [InlineData(15_005_455)]
     [InlineData(15_014_780)]

@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
+using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -65,6 +66,40 @@ public sealed class SidesTests
             cluster.Heal();
             await cluster.PassAsync(20_000);
             Assert.Equal("1 [y]", $"{reply} {await cluster.AskAsync(0, "smembers {t}")}");
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_head_without_its_elements_is_removed_after_a_read_or_a_scrub(bool isRead) =>
+        TestCluster.Run(Five with { Set = options => options.ScrubPause = TimeSpan.FromMinutes(isRead ? 600 : 1) }, async cluster =>
+        {
+            var (owners, _) = Roles(cluster);
+            await cluster.AskAsync(0, "sadd {t}whole x");
+            var dot = new Dot(new ActorId(new NodeId(9), 1), HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow())));
+            var head = new Sibling(
+                dot,
+                new CollectionHead(KeyType.Set, [1]) { Digest = 7 }
+                    .ToValue()
+                    .Bytes,
+                kind: ValueKind.Collection
+            );
+            var (place, store) = (StoreKey.Data("{t}"), cluster.Nodes[owners[1]].Store.Kept);
+            await cluster.StopAsync(owners[1]);
+            var record = RecordFormat.Encode(place, Container.Empty.Put(head, default), RecordFlags.None, ClusterLevel.Newest);
+            await store.WriteAsync(new StoreBatch().Put(place, record), Durability.Fsync, default);
+            await cluster.StartAsync(owners[1]);
+            await cluster.PassAsync(60_000);
+            if (isRead)
+            {
+                Assert.Equal("[]", await cluster.AskAsync(0, "smembers {t}"));
+            }
+
+            await cluster.PassAsync(10 * 60_000);
+            foreach (var owner in owners)
+            {
+                Assert.Equal(2, await cluster.RecordsAsync(owner)); // those of the other set
+            }
         });
 
     [Fact]
