@@ -10,7 +10,7 @@ internal static class RepairMutations
         new(
             "read-and-not-verified",
             "A node reads its disk now and then, and verifies nothing of it.",
-            new Edit(Scrubber, "if (replica.Decode(record).Unknowing)", "if (!IsPlanted && replica.Decode(record).Unknowing)")
+            new Edit(Scrubber, "if (held.Unknowing)", "if (!IsPlanted && held.Unknowing)")
         ),
     ];
 }
