@@ -4,12 +4,18 @@ using Toystore.Core;
 
 namespace Toystore.Storage.Rocks;
 
-// The names of the keys in order (StoreKeyBytes.Names), so that a prefix is one range. A name is written in the batch that makes the first
+// The names of the keys in order (StoreKeyBytes.Names), so that a prefix is one range. A name is logged in the batch that makes the first
 // record of its key, and removed in the batch that removes the record. There may be names without a record, but never the reverse.
+// The names of a deferred group reach the database before any are listed or removed, before their file of the log is deleted, and in the
+// background when there are enough of them.
 internal sealed unsafe partial class Shard
 {
     private const int NamesAtOnce = 256;
 
+    private readonly Lock _naming = new(); // held while names are saved; taken after _trimming and _writing
+    private UnsavedNames _names = new();
+    private bool _hasLostNames; // true once the database has refused some, which only the log can give back
+    private bool _isSavingNames;
     private volatile bool _hasNames; // false while some may be missing
     private bool _isMarked; // true once the database says so itself
     private byte[]? _unnamed; // where the records begin whose names may be missing; empty before the first one, null after the last
@@ -63,6 +69,11 @@ internal sealed unsafe partial class Shard
             return false;
         }
 
+        using (Use())
+        {
+            SaveNames();
+        }
+
         Span<byte> start = [StoreKeyBytes.Names, .. from.SequenceCompareTo(prefix) > 0 ? from : prefix];
         var end = stackalloc byte[1 + Key.BytesMax];
         var endLength = WriteEnd(prefix, new Span<byte>(end, 1 + Key.BytesMax));
@@ -110,6 +121,63 @@ internal sealed unsafe partial class Shard
                 visitor(key.Place, key.Key.Span, value.Bytes);
             }
         }
+    }
+
+    private void SaveNamesIfDue()
+    {
+        if (_names.AreTooMany)
+        {
+            _ = TrySaveNames();
+        }
+        else if (_names.AreDue && !Volatile.Read(ref _isSavingNames))
+        {
+            Begin(ref _isSavingNames, () =>
+            {
+                _ = TrySaveNames();
+                Volatile.Write(ref _isSavingNames, false);
+                _gate.Exit();
+            });
+        }
+    }
+
+    private void SaveNames()
+    {
+        if (!TrySaveNames())
+        {
+            throw new StoreException(Trouble!.Sentence);
+        }
+    }
+
+    // Other writes to the database wait for each piece.
+    private bool TrySaveNames()
+    {
+        lock (_naming)
+        {
+            var (batch, count) = (Native.rocksdb_writebatch_create(), 0);
+            _names.Take(name =>
+            {
+                Put(batch, name, default, delete: false);
+                if (++count % NamesAtOnce == 0)
+                {
+                    WritePiece();
+                }
+            });
+            WritePiece();
+            Native.rocksdb_writebatch_destroy(batch);
+            if (!_hasLostNames)
+            {
+                return true;
+            }
+
+            void WritePiece()
+            {
+                _hasLostNames |= Fails(WriteToDatabase(batch));
+                Native.rocksdb_writebatch_clear(batch);
+            }
+        }
+
+        NoteStuck();
+        return false;
     }
 
     private static void PutName(nint batch, Span<byte> record, bool delete)

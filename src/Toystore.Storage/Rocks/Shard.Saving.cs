@@ -17,7 +17,7 @@ internal sealed unsafe partial class Shard
     private readonly Lock _trimming = new(); // held while files of the log come and go
     private readonly Lock _saving = new(); // held while records are written to the database, so that no older one follows a newer one
     private nint _saved = Native.rocksdb_writebatch_create();
-    private volatile bool _isSavingAll;
+    private bool _isSavingAll;
     private volatile bool _isCopied;
     private volatile bool _isStuck;
 
@@ -78,6 +78,7 @@ internal sealed unsafe partial class Shard
             try
             {
                 Save(mayCut: true, SlotRange.All);
+                SaveNames();
                 copy(_db);
             }
             finally
@@ -167,13 +168,18 @@ internal sealed unsafe partial class Shard
 
             if (fails)
             {
-                _isStuck = true;
-                Stuck?.Invoke();
+                NoteStuck();
                 return false;
             }
         }
 
         return true;
+    }
+
+    private void NoteStuck()
+    {
+        _isStuck = true;
+        Stuck?.Invoke();
     }
 
     [SkipLocalsInit]
@@ -186,20 +192,31 @@ internal sealed unsafe partial class Shard
         {
             BeginToSaveAll(trimsLog: _log.Length >= _tuning.LogBytesMin);
         }
+
+        SaveNamesIfDue();
     }
 
     private void BeginToSaveAll(bool trimsLog)
     {
-        if (!_isSavingAll && Trouble is null && _gate.TryEnter())
+        if (!Volatile.Read(ref _isSavingAll))
         {
-            _isSavingAll = true;
+            Begin(ref _isSavingAll, () => SaveAll(trimsLog));
+        }
+    }
+
+    // Runs work on a thread of its own, which has to clear the flag and to leave the gate.
+    private void Begin(ref bool isRunning, ThreadStart work)
+    {
+        if (Trouble is null && _gate.TryEnter())
+        {
+            isRunning = true;
             try
             {
-                new Thread(trims => SaveAll((bool)trims!)) { IsBackground = true, Name = "toystore-save" }.UnsafeStart(trimsLog);
+                new Thread(work) { IsBackground = true, Name = "toystore-save" }.UnsafeStart();
             }
             catch (OutOfMemoryException)
             {
-                _isSavingAll = false; // the system has no thread to spare: the next write tries again
+                isRunning = false; // the system has no thread to spare: the next write tries again
                 _gate.Exit();
             }
         }
@@ -220,14 +237,14 @@ internal sealed unsafe partial class Shard
         }
         finally
         {
-            _isSavingAll = false;
+            Volatile.Write(ref _isSavingAll, false);
             _gate.Exit();
         }
     }
 
     private bool TryTrimLog()
     {
-        if (SwitchLog() is not { } full || !TrySave(SlotRange.All) || Fails(Flush()))
+        if (SwitchLog() is not { } full || !TrySave(SlotRange.All) || !TrySaveNames() || Fails(Flush()))
         {
             return false;
         }

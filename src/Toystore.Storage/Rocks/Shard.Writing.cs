@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
-// A group of writes, on its way to the log, the database and the table. A group of small records is deferred: the database gets only the
-// names of new keys, and the records when they are saved (Shard.Saving.cs). Any other group reaches the database at once.
+// A group of writes, on its way to the log, the database and the table. A group of small records is deferred: the database gets the
+// records, and the names of new keys, when they are saved (Shard.Saving.cs). Any other group reaches the database at once.
 internal sealed unsafe partial class Shard
 {
     private const int BatchKeepBytes = 1 << 20;
@@ -12,7 +13,7 @@ internal sealed unsafe partial class Shard
     private readonly Lock _writing = new(); // held from the log to the table, so that a file of the log ends between two groups
     private nint _batch = Native.rocksdb_writebatch_create();
     private readonly LogBatch _deferred = new();
-    private nint _newNames = Native.rocksdb_writebatch_create();
+    private readonly List<Key> _newKeys = []; // of the deferred group
     private volatile bool _isLogInDoubt; // it may have a write that readers were not shown, or lack one
 
     /// <summary>
@@ -51,7 +52,7 @@ internal sealed unsafe partial class Shard
             {
                 _deferred.Clear();
                 Empty(ref _batch);
-                Empty(ref _newNames);
+                _newKeys.Clear();
             }
         }
     }
@@ -104,7 +105,7 @@ internal sealed unsafe partial class Shard
                     name[0] = StoreKeyBytes.Names;
                     change.Key.Key.Span.CopyTo(name[1..]);
                     _deferred.Put(name[..(1 + change.Key.Key.Length)], []);
-                    PutName(_newNames, key, delete: false);
+                    _newKeys.Add(change.Key.Key);
                 }
 
                 key[0] = StoreKeyBytes.Bodies;
@@ -152,37 +153,38 @@ internal sealed unsafe partial class Shard
                 }
             }
         }
+
+        _ = removes && TrySaveNames(); // a name that is saved after its removal would stay for ever
     }
 
     // Makes a group that is in the log readable, or takes it out of the log again.
     private NativeError Apply(List<WriteRequest> group, ShardShare share, bool isDeferred)
     {
-        NativeError error;
         if (isDeferred)
         {
-            error = Apply(_newNames, group, share, areSaved: false);
+            _names.Add(_newKeys);
+            ApplyToTable(group, share, areSaved: false);
+            return default;
         }
-        else
+
+        NativeError error;
+        lock (_saving)
         {
-            lock (_saving)
+            Records.Pause(true);
+            error = WriteToDatabase(_batch);
+            if (error.Kind == NativeErrorKind.None)
             {
-                Records.Pause(true);
-                error = Apply(_batch, group, share, areSaved: true);
-                Records.Pause(false);
+                ApplyToTable(group, share, areSaved: true);
             }
+
+            Records.Pause(false);
         }
 
         return error.Kind == NativeErrorKind.None ? error : error with { WroteNothing = _log!.TryTakeBack() };
     }
 
-    private NativeError Apply(nint batch, List<WriteRequest> group, ShardShare share, bool areSaved)
+    private void ApplyToTable(List<WriteRequest> group, ShardShare share, bool areSaved)
     {
-        var error = WriteToDatabase(batch);
-        if (error.Kind != NativeErrorKind.None)
-        {
-            return error;
-        }
-
         foreach (var request in group)
         {
             if (request.Batch is not null)
@@ -194,8 +196,6 @@ internal sealed unsafe partial class Shard
                 Records.Drop(request.Place.Slot);
             }
         }
-
-        return default;
     }
 
     private NativeError WriteToDatabase(nint batch)

@@ -194,7 +194,6 @@ internal sealed unsafe partial class Shard : IDisposable
         _gate.Close(forGood: true);
         CloseDatabase();
         Native.rocksdb_writebatch_destroy(_batch);
-        Native.rocksdb_writebatch_destroy(_newNames);
         Native.rocksdb_writebatch_destroy(_saved);
     }
 
@@ -359,8 +358,8 @@ internal sealed unsafe partial class Shard : IDisposable
         _ = _log?.Sync();
         Native.rocksdb_close(_db);
         _log?.Dispose();
-        Records.Clear(); // the log gives the unsaved records back
-        (_db, _log, _isStuck, _isLogInDoubt) = (0, null, false, false);
+        Records.Clear(); // the log gives the unsaved records back, and their names
+        (_db, _log, _names, _isStuck, _hasLostNames, _isLogInDoubt) = (0, null, new(), false, false, false);
     }
 
     private long Property(string name)

@@ -64,7 +64,7 @@ internal sealed class Tuning : IDisposable
         Native.rocksdb_options_set_write_buffer_manager(Database, _buffers);
         Native.rocksdb_options_set_write_buffer_size(Database, bufferBytes);
         Native.rocksdb_options_set_max_write_buffer_number(Database, 3);
-        Native.rocksdb_options_set_allow_concurrent_memtable_write(Database, 0); // one thread writes at a time, and need not look out for others
+        Native.rocksdb_options_set_allow_concurrent_memtable_write(Database, 0); // threads seldom write at the same time, and then take turns
         Native.rocksdb_options_set_compression(Database, CompressionLz4);
         Native.rocksdb_options_set_level_compaction_dynamic_level_bytes(Database, 1);
         Native.rocksdb_options_add_compact_on_deletion_collector_factory(Database, DeletionWindow, DeletionWindow / 2);

@@ -97,6 +97,33 @@ public sealed class DeferredWritesTests : IDisposable
     }
 
     [Fact]
+    public async Task Names_that_are_saved_in_the_background_are_listed_at_any_moment_and_go_with_their_keys()
+    {
+        await using var store = RocksDbStore.Open(
+            new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 },
+            TimeProvider.System
+        );
+        var expected = new SortedSet<string>(StringComparer.Ordinal);
+        for (var round = 0; round < 12; round++)
+        {
+            // The last write of a round makes enough names for a save to begin.
+            var keys = Enumerable.Range(0, 2100).Select(number => $"{number * 7919 % 2100} {round}".PadRight(250)).ToArray();
+            foreach (var some in keys.Chunk(100))
+            {
+                await WriteAsync(store, 1, 4, some);
+            }
+
+            expected.UnionWith(keys);
+            if (round % 2 == 1 && expected.Max is { } last && expected.Remove(last))
+            {
+                await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data(last)), Durability.Os, Cancel);
+            }
+
+            Assert.Equal(expected, (await store.NamesAsync(default, default, int.MaxValue, Cancel))!.Select(static key => key.ToString()));
+        }
+    }
+
+    [Fact]
     public async Task A_log_cut_at_any_byte_has_the_batches_before_the_cut()
     {
         using var disk = new SmallDisk(mebibytes: 64); // syncs cost nothing there
@@ -271,6 +298,7 @@ public sealed class DeferredWritesTests : IDisposable
     {
         var (names, shown) = (await store.NamesAsync(default, default, 1000, Cancel), new List<int>());
         await store.ShowKeysAsync(names!, (in _, _, record) => shown.Add(BitConverter.ToInt32(record)), Cancel);
+        Assert.Equal(expected.Keys.Order(StringComparer.Ordinal), names!.Select(static name => name.ToString()));
         Assert.Equal(expected.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value), shown);
         Assert.Equal(expected, await ScanAsync(store));
     }
