@@ -371,7 +371,7 @@ public sealed class ToystoreNode
             _standstill?.Dispose();
             await Backup.StopAsync();
             await node.DisposeAsync();
-            await Access.Audit.FlushAsync();
+            await Access.Audit.StopAsync();
             _meter?.Dispose();
             _isDraining = false;
             Log.Stopped(_logger, node.Self);

@@ -37,6 +37,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
     private readonly List<(AuditEntry Entry, TaskCompletionSource<bool>? Kept)> _waiting = [];
     private Task _writing = Task.CompletedTask;
     private bool _isWriting;
+    private bool _isStopped;
     private long _missing;
     private (long Since, int Count) _refusals;
 
@@ -140,6 +141,20 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         return await OwnThread.RunAsync(() => files.Read(limit, since, user, () => time.GetElapsedTime(began) > ReadingMax));
     }
 
+    /// <summary>
+    /// Writes the lines so far, waiting two seconds at most. Lines that the disk refuses go to the application's log from now on: a retry
+    /// would write into the directory of a node that has stopped.
+    /// </summary>
+    public Task StopAsync()
+    {
+        lock (_lock)
+        {
+            _isStopped = true;
+        }
+
+        return FlushAsync();
+    }
+
     /// <summary>Waits until the lines so far are written, or for two seconds.</summary>
     public async Task FlushAsync()
     {
@@ -179,8 +194,10 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         {
             (AuditEntry Entry, TaskCompletionSource<bool>? Kept)[] batch;
             long missing;
+            bool isLastTry;
             lock (_lock)
             {
+                isLastTry = _isStopped;
                 (batch, missing) = ([.. _waiting], time.GetElapsedTime(_refusals.Since) < Second ? 0 : _missing);
                 if (batch.Length == 0 && _missing == 0)
                 {
@@ -191,27 +208,27 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
 
             var problem =
                 batch.Length + missing == 0 ? null
-                : files is null ? Write(batch, missing)
-                : await OwnThread.RunAsync(() => Write(batch, missing));
+                : files is null ? Write(batch, missing, to: null)
+                : await OwnThread.RunAsync(() => Write(batch, missing, files));
             if (problem is not null && !hasFailed)
             {
                 logger.AuditNotWritten(problem);
             }
 
-            hasFailed = problem is not null;
+            hasFailed = problem is not null && (!isLastTry || Write(batch, missing, to: null) is not null);
             lock (_lock)
             {
                 _waiting.RemoveRange(0, hasFailed ? 0 : batch.Length);
                 _missing -= hasFailed ? 0 : missing;
             }
 
-            Array.ForEach(batch, line => line.Kept?.TrySetResult(!hasFailed));
+            Array.ForEach(batch, line => line.Kept?.TrySetResult(problem is null));
             await Task.Delay(hasFailed ? Second : Second / 100, time);
         }
     }
 
-    // Returns the problem; null if all is written.
-    private string? Write((AuditEntry Entry, TaskCompletionSource<bool>? Kept)[] batch, long missing)
+    // Returns the problem; null if all is written. `to`: null for the application's log.
+    private string? Write((AuditEntry Entry, TaskCompletionSource<bool>? Kept)[] batch, long missing, AuditFiles? to)
     {
         var entries = batch.Select(static line =>
             line.Kept is { Task.IsCompleted: true } ? line.Entry with { Delayed = true } : line.Entry
@@ -230,8 +247,8 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
 
         try
         {
-            files?.Append(entries, syncs: Array.Exists(batch, static line => line.Kept is not null));
-            foreach (var line in files is null ? entries.Select(AuditFiles.LineOf) : [])
+            to?.Append(entries, syncs: Array.Exists(batch, static line => line.Kept is not null));
+            foreach (var line in to is null ? entries.Select(AuditFiles.LineOf) : [])
             {
                 logger.Audited(line);
             }

@@ -37,6 +37,21 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
+    public async Task A_line_that_the_disk_still_refuses_at_the_stop_goes_to_the_log_of_the_application_and_is_not_retried()
+    {
+        await File.WriteAllTextAsync(Folder, "", TestContext.Current.CancellationToken);
+        var other = new ListLog();
+        var log = new AuditLog("n1", new AuditOptions(), new AuditFiles(Folder), TimeProvider.System, other);
+        Assert.False(await log.KeepAsync(Change));
+        await log.StopAsync();
+        await Storage.Redis.RedisServer.UntilAsync("the line is logged", () => Task.FromResult(other.Lines.Count > 1));
+        Assert.Contains("\"user\":\"ada\"", other.Lines[^1].Text, StringComparison.Ordinal);
+        File.Delete(Folder);
+        await log.FlushAsync();
+        Assert.False(Directory.Exists(Folder));
+    }
+
+    [Fact]
     public async Task Lines_that_find_no_room_are_counted()
     {
         await File.WriteAllTextAsync(Folder, "", TestContext.Current.CancellationToken);
