@@ -32,6 +32,7 @@ internal sealed record CampaignOptions
 /// </summary>
 internal sealed class MutationCampaign(TextWriter output)
 {
+    private const int SeedsFew = 5;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20); // ./check leaves a seed only what other tests do not need
 
     /// <summary>All were found.</summary>
@@ -103,6 +104,12 @@ internal sealed class MutationCampaign(TextWriter output)
         foreach (var one in hunted.Where(one => one is { Found: null, Mutation.MayEscape: not null }))
         {
             output.WriteLine($"{one.Mutation.Name} does not count: {one.Mutation.MayEscape}");
+        }
+
+        if (hunted.Where(static one => one is { Found: not null, Seeds: > SeedsFew }).ToList() is { Count: > 0 } late)
+        {
+            output.WriteLine("These took many seeds. To keep the check short, enter them in Mutations/FoundLate.cs:");
+            late.ForEach(one => output.WriteLine($"        [\"{one.Mutation.Name}\"] = {one.Found!.Seed},"));
         }
 
         output.WriteLine($"{hunted.Count(one => one.Found is not null)} planted bugs found, {missed} not");

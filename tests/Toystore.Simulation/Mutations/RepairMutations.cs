@@ -10,7 +10,11 @@ internal static class RepairMutations
         new(
             "read-and-not-verified",
             "A node reads its disk now and then, and verifies nothing of it.",
-            new Edit(Scrubber, "if (held.Unknowing)", "if (!IsPlanted && held.Unknowing)")
+            new Edit(
+                Scrubber,
+                "var held = replica.Decode(record);",
+                "var held = IsPlanted ? new HeldContainer(Container.Empty, Unknowing: false) : replica.Decode(record);"
+            )
         ),
     ];
 }

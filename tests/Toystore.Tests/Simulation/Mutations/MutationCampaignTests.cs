@@ -64,6 +64,24 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
+    public async Task The_line_to_enter_is_printed_for_one_that_took_many_seeds()
+    {
+        await RunAsync([Early, Never], (name, first, seeds, ended, stopping) =>
+        {
+            if (name != Never.Name)
+            {
+                return Scripted(name, first, seeds, ended, stopping);
+            }
+
+            Array.ForEach<ulong>([1, 2, 3, 4, 5], seed => ended(new SeedVerdict(seed, null, null, null, 0)));
+            return Failed(new SeedVerdict(6, "Stuck", null, "it waits", 0), ended);
+        });
+
+        Assert.Contains("[\"found-never\"] = 6,", Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("[\"found-early\"]", Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_copy_must_pass_while_no_mutation_is_chosen()
     {
         var code = await RunAsync([Early], (_, _, _, ended, _) => Failed(new SeedVerdict(1, "Stuck", null, "it waits", 0), ended));
