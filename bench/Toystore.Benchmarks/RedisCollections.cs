@@ -40,12 +40,14 @@ internal static class RedisCollections
                 new("SET of a new key", int.MaxValue, $"SET fresh:{Any} {Value}"),
                 new("SADD among 1,000", 1000, $"SADD small {Any}"),
                 new("SADD among 1,000,000", 1_000_000, $"SADD large {Any}"),
-                new("HSET of 3 fields to a new key", int.MaxValue, $"HSET new:{Any} absexp -1 sldexp -1 data {Value}")
+                new("HSET of 3 fields to a new key", int.MaxValue, $"HSET new:{Any} absexp -1 sldexp -1 data {Value}"),
+                new("the same among 10,000 keys", 10_000, $"HSET old:{Any} absexp -1 sldexp -1 data {Value}")
             );
             await CompareAsync(
                 output,
                 (cluster, rounds, pipeline),
                 new("GET", 10_000, $"GET key:{Any}"),
+                new("HMGET of 3 fields among those", 10_000, $"HMGET old:{Any} absexp sldexp data"),
                 new("HGETALL of 100 fields", 1, "HGETALL hash")
             );
         }
