@@ -53,7 +53,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _operators = new OperatorParts(_basis, _copies, _healing, Membership, Peers);
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
-        _healing.Scrubber.FoundHead = _collections.Tidier.NoteIfBareAsync;
+        _healing.Scrubber.FoundBareHead = _collections.Tidier.Note;
         Store = _requests.Observed(new CollectionStore(_requests.Router, _collections.Commands), _basis.Self);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
         Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _collections.Commands);

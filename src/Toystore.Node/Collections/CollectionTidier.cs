@@ -40,24 +40,6 @@ internal sealed class CollectionTidier(
     /// <summary>Notes a key whose collection may have ended, or whose head may have to be written anew.</summary>
     public void Note(Key key) => Note(Key.From(key.Span.ToArray()), default);
 
-    /// <summary>
-    /// Notes a key with a head if it has no elements. A stand-in stores records one by one, so a write that broke off may have left that.
-    /// </summary>
-    public async ValueTask NoteIfBareAsync(Key key)
-    {
-        try
-        {
-            if (await local.HasNoneAsync(key))
-            {
-                Note(key);
-            }
-        }
-        catch (StoreException)
-        {
-            // The next scrub asks again.
-        }
-    }
-
     /// <inheritdoc/>
     public void Start() => _loop = WorkAsync();
 

@@ -25,11 +25,6 @@ internal sealed class LocalElements(IStore store, Replica replica)
         return (keys, keys.Count < PageRecords ? null : KeyGroups.After(keys[^1]));
     }
 
-    /// <summary>True if this node certainly has no record of an element of a collection, not even a tombstone.</summary>
-    /// <exception cref="StoreException">The disk could not be read.</exception>
-    public async ValueTask<bool> HasNoneAsync(Key collection) =>
-        await store.NamesAsync(ElementKeys.PrefixOf(collection), default, 1, CancellationToken.None) is [];
-
     /// <summary>
     /// Reads the records of a collection that have an element, or may have one, page by page and in no particular order. A record may come
     /// twice. A collection that is a large part of its slot is read by a scan, any other by a lookup for each name.

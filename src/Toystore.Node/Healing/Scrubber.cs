@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -48,8 +47,8 @@ internal sealed class Scrubber(
             Interlocked.Read(ref _bytes)
         );
 
-    /// <summary>The action that is told of each key with the head of a collection.</summary>
-    public Func<Key, ValueTask> FoundHead { get; set; } = static _ => default;
+    /// <summary>The action that is told of each head of a collection without elements (<see cref="BareHeads"/>).</summary>
+    public Action<Key> FoundBareHead { get; set; } = static _ => { };
 
     /// <summary>True if scrubbing is switched on.</summary>
     public bool IsOn => limits.BytesPerSecond > 0;
@@ -95,7 +94,7 @@ internal sealed class Scrubber(
     {
         // A page covers many slots. One unreadable slot must not keep the others from being verified, so after a failure some slots are
         // read one by one.
-        var (last, unreadable) = (default(Key?), default(SlotSet));
+        var (last, unreadable, heads) = (default(Key?), default(SlotSet), new BareHeads(FoundBareHead));
         for (var (slot, alone) = (0, 0); slot < Slot.Count; )
         {
             Volatile.Write(ref _slot, slot);
@@ -134,10 +133,8 @@ internal sealed class Scrubber(
                 {
                     mender.Add(record.Key.Key);
                 }
-                else if (held.Container.Has(ValueKind.Collection))
-                {
-                    await FoundHead(record.Key.Key);
-                }
+
+                heads.See(record.Key, held.Container);
             }
 
             (slot, last) =
@@ -148,6 +145,7 @@ internal sealed class Scrubber(
             await SpendAsync(page);
         }
 
+        heads.EndSlot();
         if (unreadable is not null)
         {
             await mender.SearchOwnAsync(unreadable);

@@ -39,7 +39,7 @@ internal static class FoundLate
         ["digest-skips-tombstones"] = 2321,
         ["earlier-share-wins"] = 17_000_041,
         ["elements-never-purged"] = 15_000_027,
-        ["elements-purged-before-floor"] = 15_000_137,
+        ["elements-purged-before-floor"] = 15_000_314,
         ["encoding-before-document"] = 5_000_287,
         ["exchange-gives-and-does-not-take"] = 467,
         ["exec-compares-nothing"] = 15_000_031,

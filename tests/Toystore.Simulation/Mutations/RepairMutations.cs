@@ -13,7 +13,7 @@ internal static class RepairMutations
             new Edit(
                 Scrubber,
                 "var held = replica.Decode(record);",
-                "var held = IsPlanted ? new HeldContainer(Container.Empty, Unknowing: false) : replica.Decode(record);"
+                "var held = IsPlanted ? new HeldContainer(Core.Versions.Container.Empty, Unknowing: false) : replica.Decode(record);"
             )
         ),
     ];
