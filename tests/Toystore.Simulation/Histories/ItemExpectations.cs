@@ -181,8 +181,8 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             CommandKind.Remove when command.Number > 0 && IsOnce() && IsOnly() => true,
             CommandKind.Remove or CommandKind.Delete => IsCovered() || (command.WasUndisturbed && WasThere()),
 
-            // These write the head alone. A write that has not seen them brings all elements back.
-            CommandKind.PlainDelete or CommandKind.PlainSet => IsAlone() && WasThere(),
+            // These write the head alone. A write that has not seen them, or that they have not seen, keeps all elements.
+            CommandKind.PlainDelete or CommandKind.PlainSet => IsAlone() && WasThere() && MustSeeAllBefore(),
             CommandKind.Expire => read.Client == Operation.LastReader && command.Number > 0 && IsAlone() && WasThere(),
             _ => false,
         };
@@ -203,13 +203,18 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             && item.Versions.TrueForAll(version => RemovalsOf(item).Exists(end => command.MayHaveWritten(end) && end.Follows(version)));
 
         bool IsAlone() =>
-            commands.IsUndisturbedSince(command)
-            && commands.Commands.All(other =>
-                other == command
-                || other.Kind == CommandKind.Read
-                || other.Begin > command.End
-                || other.OverAt < command.BeganAt
-                || (other.Key != item.Key && other.Target != item.Key && !other.Items.Exists(added => added.Key == item.Key))
+            commands.IsUndisturbedSince(command) && OtherWrites().All(other => other.Begin > command.End || other.OverAt < command.BeganAt);
+
+        // A plain write asks R owners what it replaces, which is not a strict quorum where R + W <= N.
+        bool MustSeeAllBefore() =>
+            commands.QuorumsOf(item.Key) is var quorums
+            && (quorums.Overlap || OtherWrites().All(other => other.Begin > command.End || other.Holders + quorums.Reads > quorums.Copies));
+
+        IEnumerable<CommandOp> OtherWrites() =>
+            commands.Commands.Where(other =>
+                other != command
+                && other.Kind != CommandKind.Read
+                && (other.Key == item.Key || other.Target == item.Key || other.Items.Exists(added => added.Key == item.Key))
             );
     }
 }

@@ -256,6 +256,10 @@ public sealed class SeedTests
     public void A_head_whose_elements_were_never_stored_is_removed() => Assert.Null(Replay.Failure(15_042_326));
 
     [Fact]
+    public void A_hash_may_stay_whole_if_a_plain_delete_that_asks_one_owner_misses_its_last_write() =>
+        Assert.Null(Replay.Failure(15_051_277));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]
