@@ -8,7 +8,9 @@ internal static class Patience
     /// <summary>Far longer than anything takes, also on a slow and busy machine.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
+    // A look may ask every node. So the pause is a tenth of the wait so far, and leaves the processors to what is waited for.
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(300);
 
     /// <summary>Looks until it holds.</summary>
     public static async Task UntilAsync(
@@ -22,11 +24,9 @@ internal static class Patience
         var begun = TimeProvider.System.GetTimestamp();
         while (!await holds())
         {
-            Assert.True(
-                TimeProvider.System.GetElapsedTime(begun) < most,
-                $"Gave up after {most.TotalSeconds:0} s of waiting until {what}."
-            );
-            await Task.Delay(LookAgain, cancellationToken);
+            var waited = TimeProvider.System.GetElapsedTime(begun);
+            Assert.True(waited < most, $"Gave up after {most.TotalSeconds:0} s of waiting until {what}.");
+            await Task.Delay(new TimeSpan(Math.Clamp(waited.Ticks / 10, ShortestPause.Ticks, LongestPause.Ticks)), cancellationToken);
         }
     }
 

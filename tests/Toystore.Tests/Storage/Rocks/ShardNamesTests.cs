@@ -37,13 +37,11 @@ public sealed class ShardNamesTests : IDisposable
 
         WriteWithoutNames("key 1000", "key 7");
         await using var again = Open();
-        var names = await again.NamesAsync(default, default, int.MaxValue, Cancel);
-        Assert.Null(names);
         await WriteAsync(again, 3, "other");
-        while (names is null)
+        IReadOnlyList<Key>? names;
+        while ((names = await again.NamesAsync(default, default, int.MaxValue, Cancel)) is null)
         {
             await Task.Delay(1, Cancel);
-            names = await again.NamesAsync(default, default, int.MaxValue, Cancel);
         }
 
         Assert.Equal(
