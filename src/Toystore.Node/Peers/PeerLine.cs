@@ -22,6 +22,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     private readonly Lock _gate = new(); // guards all fields below
     private readonly List<Parked> _parked = [];
     private PeerConnection? _connection;
+    private PeerConnection? _establishing; // written only by the loop
     private PeerFailure? _failure;
     private long _parkedBytes;
     private TaskCompletionSource<bool>? _pause;
@@ -31,6 +32,9 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
     /// <summary>The current connection; null if there is none.</summary>
     public PeerConnection? Connection => Volatile.Read(ref _connection);
+
+    /// <summary>The connection that may bring answers: the current one, or the one that parked requests are being sent on.</summary>
+    public PeerConnection? Answering => Volatile.Read(ref _establishing) ?? Connection;
 
     /// <summary>The reason why there is no connection; null if there is one, or if the reason is not known yet.</summary>
     public PeerFailure? Failure => Volatile.Read(ref _failure);
@@ -312,6 +316,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     private void Establish(PeerConnection connection)
     {
         // Requests that come meanwhile wait behind those that wait already, so that all are sent in their order.
+        Volatile.Write(ref _establishing, connection);
         while (TakeParked(connection) is { Count: > 0 } parked)
         {
             foreach (var request in parked)
@@ -320,6 +325,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
             }
         }
 
+        Volatile.Write(ref _establishing, null);
         if (connection.Sender.Version < link.Directory().VersionMin)
         {
             connection.Dispose(); // the cluster's level was raised during the handshake, when there was no connection to close yet

@@ -66,7 +66,7 @@ internal sealed class PeerLink : IAsyncDisposable
     {
         get
         {
-            var connection = _data.Connection;
+            var connection = _data.Answering;
             var failure = _data.Failure;
             lock (_gate)
             {

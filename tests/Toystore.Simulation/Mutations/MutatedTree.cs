@@ -16,7 +16,14 @@ internal sealed class MutatedTree : IDisposable
         "src/Toystore.Node",
         "tests/Toystore.Simulation",
     ];
-    private static readonly string[] Files = ["Directory.Build.props", "Directory.Packages.props", "BannedSymbols.txt", "global.json"];
+    private static readonly string[] Files =
+    [
+        "Directory.Build.props",
+        "Directory.Packages.props",
+        "BannedSymbols.txt",
+        "global.json",
+        "tests/Runtime.props",
+    ];
 
     // The copy's own: it does nothing but what SeedHunt is asked.
     private const string ProgramSource = """
