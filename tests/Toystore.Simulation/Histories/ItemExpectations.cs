@@ -91,12 +91,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
 
     /// <summary>Returns the tombstones that know a version of an item.</summary>
     public List<StoredVersion> RemovalsOf(Item item) =>
-        [
-            .. item
-                .Versions.SelectMany(version => commands.VersionsOf(version.Record))
-                .Where(later => later.Sibling.Kind == ValueKind.Tombstone && item.Versions.Exists(later.Knows))
-                .DistinctBy(static later => later.Dot),
-        ];
+        [.. SuccessorsOf(item).Where(static later => later.Sibling.Kind == ValueKind.Tombstone)];
 
     /// <summary>True if two owners may each have moved an item to this list, so that it is there twice.</summary>
     public bool MayBeTwice(Item item) => item.Source is { } source && RemovalsOf(source).Count > 1;
@@ -146,6 +141,12 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             ),
         ];
 
+    private IEnumerable<StoredVersion> SuccessorsOf(Item item) =>
+        item
+            .Versions.SelectMany(version => commands.VersionsOf(version.Record))
+            .Where(later => !item.Versions.Contains(later) && item.Versions.Exists(later.Knows))
+            .DistinctBy(static later => later.Dot);
+
     private IEnumerable<StoredVersion> EndsOf(CommandOp command) => commands.VersionsOf(command.Key).Where(command.MayHaveWritten);
 
     private bool MayRemove(CommandOp command, Item item, List<StoredVersion> heads)
@@ -162,10 +163,11 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             return false;
         }
 
-        // What is added and removed in one round leaves nothing on any disk.
+        // What is added and removed in one round leaves nothing on any disk, and a field that is removed and written again no tombstone.
         return item.Versions.Count == 0
             ? item.Adder is not { } adder || adder.BeganAt <= command.OverAt
-            : RemovalsOf(item).Exists(command.MayHaveWritten) || (isDelete && EndsOf(command).Any(end => Ends(end, heads)));
+            : (isNamed ? SuccessorsOf(item) : RemovalsOf(item)).Any(command.MayHaveWritten)
+                || (isDelete && EndsOf(command).Any(end => Ends(end, heads)));
     }
 
     // A delete where the last write wins may know only the last head, which has replaced the others.

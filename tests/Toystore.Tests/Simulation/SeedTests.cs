@@ -260,6 +260,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_051_277));
 
     [Fact]
+    public void A_read_may_come_between_the_removal_of_a_field_and_its_next_write_in_one_round() =>
+        Assert.Null(Replay.Failure(15_064_048, []));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]
