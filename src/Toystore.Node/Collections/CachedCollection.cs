@@ -53,6 +53,13 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The last work of bringing the elements up to date. It may take longer than the round that began it.</summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
+    /// <summary>The number of loads that have begun. Any thread may read it.</summary>
+    public int Loads
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>True if records have arrived that have not been read.</summary>
     public bool HasArrivals => !Volatile.Read(ref _arrivals).IsEmpty;
 

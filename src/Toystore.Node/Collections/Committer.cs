@@ -63,11 +63,16 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
         return outcome ?? new WriteOutcome.Done(default, 0, parts.Limits.Durability);
     }
 
-    // Other owners may acknowledge long before this node's disk shows the records. A collection that is loaded meanwhile lacks them.
+    // Other owners may acknowledge long before this node's disk shows the records. A collection that is loaded meanwhile, for the first
+    // time or again, may lack them.
     private Predicate<Key> KnownBy(CommitPlan plan)
     {
-        var (only, all) = (plan.Changed is [var one] ? one.Cached : null, plan.Changed.Count > 1 ? plan.Changed.ToDictionary() : null);
-        return record => ElementKeys.TryGetCollection(record, out var key) && cache.Find(key) == (only ?? all?.GetValueOrDefault(key));
+        var only = StateOf(plan.Changed is [var one] ? one.Cached : null);
+        var all = plan.Changed.Count > 1 ? plan.Changed.ToDictionary(static each => each.Key, static each => StateOf(each.Cached)) : null;
+        return record =>
+            ElementKeys.TryGetCollection(record, out var key) && StateOf(cache.Find(key)) == (all?.GetValueOrDefault(key) ?? only);
+
+        static (CachedCollection?, int) StateOf(CachedCollection? cached) => (cached, cached?.Loads ?? 0);
     }
 
     private static List<PlannedWrite> Next(IEnumerator<PlannedWrite> writes, int count)

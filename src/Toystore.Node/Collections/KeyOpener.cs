@@ -132,9 +132,13 @@ internal sealed class KeyOpener(
         {
             cached.WholeUnder = record;
         }
-        else if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
+        else
         {
-            return null;
+            cached.Loads++;
+            if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
+            {
+                return null;
+            }
         }
 
         cache.NoteUse(cached);

@@ -264,6 +264,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_064_048, []));
 
     [Fact]
+    public void A_field_that_a_load_brings_back_goes_again_when_the_hung_disk_of_its_first_owner_has_the_removal() =>
+        Assert.Null(Replay.Failure(15_071_068, [1, 2, 3, 4]));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]
