@@ -21,6 +21,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     private readonly WatchedSocket _watched;
     private readonly Pipe _received = new(Receiving);
     private readonly Pipe _toSend = new(Sending);
+    private readonly DirectOutput _output;
     private readonly CancellationTokenSource _closed = new(); // has no timer, and so needs no disposal
     private readonly Task _running;
     private Exception? _reason; // for which this side has closed the socket
@@ -30,7 +31,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     {
         (socket.Blocking, socket.NoDelay) = (false, true);
         (LocalEndPoint, RemoteEndPoint, Transport, ConnectionClosed) = (socket.LocalEndPoint, socket.RemoteEndPoint, this, _closed.Token);
-        (_loop, _watched) = (loop, loop.Watch(socket));
+        (_loop, _watched, _output) = (loop, loop.Watch(socket), new DirectOutput(socket, _toSend.Writer));
         Features.Set<IConnectionSocketFeature>(this);
         Features.Set(loop);
         _running = Detached.Start(() => Task.WhenAll(ReceiveAsync(), SendAsync()), home: null);
@@ -43,7 +44,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     public PipeReader Input => _received.Reader;
 
     /// <inheritdoc/>
-    public PipeWriter Output => _toSend.Writer;
+    public PipeWriter Output => _output;
 
     /// <inheritdoc/>
     public override void Abort(ConnectionAbortedException abortReason) => Close(abortReason, isReset: true);
@@ -131,6 +132,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
                     }
                 }
 
+                _output.NoteSent(read.Buffer.Length);
                 _toSend.Reader.AdvanceTo(read.Buffer.End);
             }
 

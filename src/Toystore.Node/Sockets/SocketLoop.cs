@@ -163,7 +163,10 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             for (var index = 0; index < count; index++)
             {
                 var (id, happened) = Epoll.Read(events, index);
-                _sockets.GetValueOrDefault(id)?.Notice(happened);
+                if (_sockets.TryGetValue(id, out var watched))
+                {
+                    watched.Notice(happened);
+                }
             }
 
             while (_unfinished.TryDequeue(out var socket))

@@ -97,8 +97,8 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
         return waits;
     }
 
-    /// <summary>Has the requests carried out. Completes when <see cref="Replies"/> are there.</summary>
-    public async Task EndAsync(RespSession session)
+    /// <summary>Has the batches carried out, and completes when they have ended. <see cref="EndAsync"/> has to follow at once.</summary>
+    public Task EndBatchesAsync()
     {
         var all = Task.CompletedTask;
         foreach (var batch in _batches)
@@ -110,7 +110,13 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
                 : Task.WhenAll(all, ending);
         }
 
-        await all;
+        return all;
+    }
+
+    /// <summary>Completes when <see cref="Replies"/> are there. <paramref name="batches"/>: see <see cref="EndBatchesAsync"/>.</summary>
+    public async Task EndAsync(Task batches, RespSession session)
+    {
+        await batches;
         if (!AreDone)
         {
             await ReplaceAsync(session);

@@ -40,10 +40,13 @@ internal sealed partial class RespConnection
     }
 
     // Plain requests that no other reply comes before need not pass the queue, which is the rule for a client that waits for each reply.
-    private async Task<bool> AnswerFirstAsync(PlainRequests plain, Task ended)
+    // `ending` is null while the batches are under way: if this method waits for them itself, no other one has to be suspended.
+    private async Task<bool> AnswerFirstAsync(PlainRequests plain, Task ofBatches, Task? ending)
     {
-        var isOpen = pipe.Output.UnflushedBytes == 0 || await FlushAsync();
-        isOpen = await AnswerAsync(plain, ended, isOpen) && await FlushAsync();
+        var flushing = pipe.Output.UnflushedBytes == 0 ? new ValueTask<bool>(true) : FlushAsync();
+        await ofBatches.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        ending ??= plain.EndAsync(ofBatches, session); // also if the client does not read
+        var isOpen = await AnswerAsync(plain, ending, await flushing) && await FlushAsync();
         Interlocked.Decrement(ref _queued);
         return isOpen;
     }

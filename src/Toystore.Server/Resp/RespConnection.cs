@@ -296,9 +296,10 @@ internal sealed partial class RespConnection(
             return false;
         }
 
-        var ending = plain.EndAsync(session);
+        var ofBatches = plain.EndBatchesAsync();
         var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
-        if (!ending.IsCompletedSuccessfully || !isFirst)
+        var ending = isFirst && !ofBatches.IsCompleted ? null : plain.EndAsync(ofBatches, session);
+        if (ending is not { IsCompletedSuccessfully: true } || !isFirst)
         {
             lock (_spares)
             {
@@ -309,7 +310,7 @@ internal sealed partial class RespConnection(
             {
                 _hasAnswered = false;
                 Interlocked.Increment(ref _queued);
-                _first = AnswerFirstAsync(plain, ending);
+                _first = AnswerFirstAsync(plain, ofBatches, ending);
                 return true;
             }
 

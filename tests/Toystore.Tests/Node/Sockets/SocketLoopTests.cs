@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -43,6 +44,71 @@ public sealed class SocketLoopTests : IAsyncLifetime
         await near.DisposeAsync();
         await echoing;
         await far.DisposeAsync();
+    }
+
+    // Nobody reads at first, so some pieces go straight to the socket, some in part, and some wait behind these.
+    [Fact]
+    public async Task Pieces_arrive_in_order_whether_the_socket_takes_them_at_once_or_not()
+    {
+        await _client.ConnectAsync(_listener.EndPoint, Cancel);
+        await using var served = (await _listener.AcceptAsync(Cancel))!;
+        var (random, output, sent, received) = (new Random(1), served.Transport.Output, new byte[48 << 20], new byte[48 << 20]);
+        using var stream = new NetworkStream(_client);
+        random.NextBytes(sent);
+        var (read, waits) = (0, 0);
+        for (var at = 0; at < sent.Length; )
+        {
+            var piece = sent.AsMemory(at, Math.Min(sent.Length - at, random.Next(1 << random.Next(17))));
+            at += piece.Length;
+            if (random.Next(2) == 0 && at < sent.Length)
+            {
+                var before = output.UnflushedBytes;
+                output.Write(piece.Span);
+                Assert.Equal(before + piece.Length, output.UnflushedBytes);
+                continue;
+            }
+
+            var flushing = output.WriteAsync(piece, Cancel).AsTask();
+            waits += flushing.IsCompleted ? 0 : 1;
+            while (!flushing.IsCompleted && read < at)
+            {
+                read += await stream.ReadAsync(received.AsMemory(read, Math.Min(at - read, 100_000)), Cancel);
+            }
+
+            await flushing;
+        }
+
+        await stream.ReadExactlyAsync(received.AsMemory(read), Cancel);
+        Assert.True(sent.AsSpan().SequenceEqual(received));
+        Assert.NotEqual(0, waits);
+    }
+
+    [Fact]
+    public async Task Bytes_that_were_not_flushed_are_sent_before_the_end()
+    {
+        await _client.ConnectAsync(_listener.EndPoint, Cancel);
+        using var answer = new StreamReader(new NetworkStream(_client));
+        await using (var served = (await _listener.AcceptAsync(Cancel))!)
+        {
+            served.Transport.Output.Write("bye"u8);
+        }
+
+        Assert.Equal("bye", await answer.ReadToEndAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task A_flush_says_that_it_was_cancelled_before_or_that_the_connection_is_over()
+    {
+        await _client.ConnectAsync(_listener.EndPoint, Cancel);
+        await using var served = (await _listener.AcceptAsync(Cancel))!;
+        var (output, one) = (served.Transport.Output, new byte[1]);
+        output.CancelPendingFlush();
+        Assert.True((await output.WriteAsync(one, Cancel)).IsCanceled);
+        Assert.False((await output.WriteAsync(one, Cancel)).IsCanceled);
+
+        served.Abort();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Timeout.Infinite, served.ConnectionClosed));
+        Assert.True((await output.WriteAsync(one, Cancel)).IsCompleted);
     }
 
     // One event tells of the bytes and of their end.

@@ -1,0 +1,140 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+
+namespace Toystore.Node.Sockets;
+
+/// <summary>
+/// The output of a <see cref="LoopConnection"/>. A flush hands its bytes straight to the socket, which nearly always takes them all. Only
+/// what has to wait goes through a pipe, and so does everything after it until the pipe is empty. Back pressure, cancellation and errors
+/// are therefore the pipe's.
+/// </summary>
+/// <param name="socket">A socket that does not block.</param>
+/// <param name="queue">The pipe, whose reader sends to the same socket and calls <see cref="NoteSent"/>.</param>
+internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
+{
+    private const int BufferBytes = 16 << 10;
+
+    private byte[]? _buffer; // rented from the first write to the flush
+    private int _length;
+    private bool _isQueuing; // true if writes go to the pipe until the next flush
+    private long _queuedBytes; // in the pipe, flushed or not
+    private volatile bool _isCancelled; // true if the pipe may have a cancellation for the next flush
+
+    /// <inheritdoc/>
+    public override bool CanGetUnflushedBytes => true;
+
+    /// <inheritdoc/>
+    public override long UnflushedBytes => _isQueuing ? queue.UnflushedBytes : _length;
+
+    /// <inheritdoc/>
+    public override Memory<byte> GetMemory(int sizeHint = 0) => HasRoom(sizeHint) ? _buffer.AsMemory(_length) : queue.GetMemory(sizeHint);
+
+    /// <inheritdoc/>
+    public override Span<byte> GetSpan(int sizeHint = 0) => HasRoom(sizeHint) ? _buffer.AsSpan(_length) : queue.GetSpan(sizeHint);
+
+    /// <inheritdoc/>
+    public override void Advance(int bytes)
+    {
+        if (_isQueuing)
+        {
+            queue.Advance(bytes);
+            Interlocked.Add(ref _queuedBytes, bytes);
+            return;
+        }
+
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)bytes, (uint)((_buffer?.Length ?? 0) - _length), nameof(bytes));
+        _length += bytes;
+    }
+
+    /// <inheritdoc/>
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+        EndWith(_buffer.AsSpan(0, _length), cancellationToken);
+
+    /// <inheritdoc/>
+    public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default) =>
+        _length == 0 ? EndWith(source.Span, cancellationToken) : base.WriteAsync(source, cancellationToken);
+
+    /// <inheritdoc/>
+    public override void CancelPendingFlush()
+    {
+        queue.CancelPendingFlush();
+        _isCancelled = true;
+    }
+
+    /// <inheritdoc/>
+    public override void Complete(Exception? exception = null)
+    {
+        Queue(_buffer.AsSpan(0, _length));
+        queue.Complete(exception);
+    }
+
+    /// <summary>Notes that the socket has taken bytes of the pipe.</summary>
+    public void NoteSent(long bytes) => Interlocked.Add(ref _queuedBytes, -bytes);
+
+    private bool HasRoom(int bytes)
+    {
+        if (!_isQueuing && Math.Max(bytes, 1) > BufferBytes - _length)
+        {
+            Queue(_buffer.AsSpan(0, _length));
+        }
+
+        if (!_isQueuing)
+        {
+            _buffer ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
+        }
+
+        return !_isQueuing;
+    }
+
+    // Flushes, with these bytes after those in the pipe. A flush of nothing asks the pipe whether the connection is over.
+    private ValueTask<FlushResult> EndWith(ReadOnlySpan<byte> bytes, CancellationToken cancellationToken)
+    {
+        var isDirect = !_isQueuing && !_isCancelled && !cancellationToken.IsCancellationRequested && Volatile.Read(ref _queuedBytes) == 0;
+        var sent = isDirect ? Send(bytes) : 0;
+        if (sent > 0 && sent == bytes.Length)
+        {
+            Release();
+            return default;
+        }
+
+        Queue(bytes[sent..]);
+        (_isQueuing, _isCancelled) = (false, false);
+        return queue.FlushAsync(cancellationToken);
+    }
+
+    // Returns the number of bytes that the socket has taken. The reader of the pipe meets an error again, and closes the connection.
+    private int Send(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return bytes.IsEmpty ? 0 : socket.Send(bytes, SocketFlags.None, out _);
+        }
+        catch (ObjectDisposedException)
+        {
+            return 0;
+        }
+    }
+
+    // Copies bytes to the pipe, and gives up the buffer, in which they may lie.
+    private void Queue(ReadOnlySpan<byte> bytes)
+    {
+        if (!bytes.IsEmpty)
+        {
+            queue.Write(bytes);
+            Interlocked.Add(ref _queuedBytes, bytes.Length);
+        }
+
+        _isQueuing = true;
+        Release();
+    }
+
+    private void Release()
+    {
+        (var buffer, _buffer, _length) = (_buffer, null, 0);
+        if (buffer is not null)
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+}
