@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
 
@@ -11,8 +12,8 @@ internal static class ExchangeParts
     /// <summary>Writes a run: the number of times that a value repeats, and the value.</summary>
     public static void Run(this ByteWriter writer, int count, ulong value)
     {
-        writer.Count(count);
-        writer.U64(value);
+        var run = writer.Take(Varint.Size((ulong)count) + sizeof(ulong));
+        BinaryPrimitives.WriteUInt64LittleEndian(run[Varint.Write(run, (ulong)count)..], value);
     }
 
     /// <summary>Writes a row and some of its slots; all of them take one byte.</summary>

@@ -182,6 +182,21 @@ public sealed class SlotTrees
     /// </summary>
     public int KeysOf(Slot slot) => Volatile.Read(ref _trees[slot.Index].Keys);
 
+    /// <summary>Returns those of some slots that are ready and hold no key.</summary>
+    internal SlotSet EmptyOf(SlotSet slots)
+    {
+        var empty = new SlotSet();
+        foreach (var slot in slots.Slots())
+        {
+            if (IsReady(slot) && KeysOf(slot) == 0)
+            {
+                empty.Add(slot);
+            }
+        }
+
+        return empty;
+    }
+
     /// <summary>The sum of <see cref="KeysOf"/> over all slots.</summary>
     public long Keys
     {

@@ -65,9 +65,10 @@ internal static class FloorRecords
             return false;
         }
 
+        var floors = payload.Span[1..];
         for (var slot = 0; slot < into.Length; slot++)
         {
-            into[slot] = BinaryPrimitives.ReadUInt64LittleEndian(payload.Span[(1 + (slot * sizeof(ulong)))..]);
+            into[slot] = BinaryPrimitives.ReadUInt64LittleEndian(floors[(slot * sizeof(ulong))..]);
         }
 
         return true;

@@ -65,17 +65,11 @@ internal sealed class FormerCopies(
     /// </summary>
     public SlotSet Slots()
     {
-        var now = cluster.Now;
-        var former = SlotSet.All();
+        var (now, former) = (cluster.Now, SlotSet.All());
         former.ExceptWith(SlotSet.OwnedBy(now.Ring, now.Self));
-        foreach (var slot in former.ToArray())
-        {
-            if (store.Trees.IsReady(slot) && store.Trees.KeysOf(slot) == 0 && floors[slot] == default)
-            {
-                former.Remove(slot);
-            }
-        }
-
+        var empty = store.Trees.EmptyOf(former);
+        empty.ExceptWith(floors.All.Above(new SlotReadings()));
+        former.ExceptWith(empty);
         return former;
     }
 
