@@ -10,6 +10,8 @@ namespace Toystore.Simulation.Programs;
 /// <summary>The program: reads the command line, runs seeds, says what came of it.</summary>
 internal sealed class SimulationCommandLine
 {
+    private const string Then = "then";
+
     private readonly Terminal _terminal;
     private readonly ProgramActions _actions;
     private readonly Option<ulong?> _seed = Choices.Whole("--seed", "Run this seed.", 0, ulong.MaxValue);
@@ -86,8 +88,24 @@ internal sealed class SimulationCommandLine
     /// <param name="actions">What it does.</param>
     public SimulationCommandLine(Terminal terminal, ProgramActions actions) => (_terminal, _actions) = (terminal, actions);
 
-    /// <summary>Runs one command line; the result is an <see cref="ExitCode"/>.</summary>
+    /// <summary>
+    /// Runs command lines that are joined by <c>then</c>, one after the other. The result is the first <see cref="ExitCode"/> that tells of
+    /// a problem.
+    /// </summary>
     public async Task<int> RunAsync(IReadOnlyList<string> args, CancellationToken cancellationToken = default)
+    {
+        var first = args.TakeWhile(static word => word != Then).ToList();
+        var code = await RunOneLineAsync(first, cancellationToken);
+        if (first.Count == args.Count || code is ExitCode.Usage or ExitCode.Interrupted)
+        {
+            return code;
+        }
+
+        var later = await RunAsync([.. args.Skip(first.Count + 1)], cancellationToken);
+        return code == ExitCode.Done ? later : code;
+    }
+
+    private async Task<int> RunOneLineAsync(IReadOnlyList<string> args, CancellationToken cancellationToken)
     {
         var parsed = Build().Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
         if (parsed.Action is ParseErrorAction)
@@ -117,6 +135,7 @@ internal sealed class SimulationCommandLine
     {
         var root = new RootCommand(
             "Runs whole Toystore clusters in imaginary worlds, one for each seed, with faults, and checks every promise. docs/simulation.md says how to read what it finds.\n\n"
+                + $"Several command lines that are joined by '{Then}' share one process, which compiles the code of the nodes once.\n\n"
                 + ExitCode.Summary
         );
         foreach (

@@ -30,6 +30,18 @@ public sealed partial class ProgramTests : IDisposable
         _error.Dispose();
     }
 
+    [Fact]
+    public async Task Command_lines_that_are_joined_all_run_and_end_with_the_first_failure()
+    {
+        _run = (seed, _) => seed == 20 ? ScriptedRuns.Failed(seed, FailureKind.LostWrite, 0) : ScriptedRuns.Passed(seed);
+        var code = await RunAsync("--seeds 2 then --first 20 --seeds 1 --shrink 0 then --first 30 --seeds 3".Split(' '));
+        Assert.Equal(ExitCode.Of(FailureKind.LostWrite), code);
+        Assert.Equal(
+            ["2 passed, 0 failed", "0 passed, 1 failed", "3 passed, 0 failed"],
+            _output.ToString().Split('\n').Where(line => line.EndsWith(" failed", StringComparison.Ordinal))
+        );
+    }
+
     [Theory]
     [InlineData("Say what to run: --seed 42")]
     [InlineData("--seed is a whole number, 0 to 18446744073709551615; 'x' is not.", "--seed", "x")]
