@@ -29,6 +29,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     /// <param name="hasQuorum">True if a strict quorum has given the head, so that other owners can be asked.</param>
     public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, ulong record, bool hasQuorum)
     {
+        cached.Loads++;
+
         // Without a quorum, arrivals are read from this node's disk, which may have refused what memory has.
         var isWhole = hasQuorum && cached.IsLoaded && (cached.WholeUnder == record || head.Digest == cached.Digest);
         cached.WholeUnder = null;

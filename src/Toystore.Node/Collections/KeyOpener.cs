@@ -132,13 +132,9 @@ internal sealed class KeyOpener(
         {
             cached.WholeUnder = record;
         }
-        else
+        else if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
         {
-            cached.Loads++;
-            if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
-            {
-                return null;
-            }
+            return null;
         }
 
         cache.NoteUse(cached);

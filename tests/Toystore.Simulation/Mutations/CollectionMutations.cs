@@ -35,6 +35,11 @@ internal static class CollectionMutations
                 new Edit(Cache, "if (ElementKeys.TryGetCollection(record,", "if (!IsPlanted && ElementKeys.TryGetCollection(record,")
             ),
             new(
+                "load-forgets-own-writes",
+                "A round's own writes count as known, although their collection was loaded before the disk showed them.",
+                new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
+            ),
+            new(
                 "failed-round-stays-in-memory",
                 "A collection in memory keeps the changes of a round that could not be stored.",
                 new Edit(Round, "if (!isStored &&", "if (!IsPlanted && !isStored &&")
