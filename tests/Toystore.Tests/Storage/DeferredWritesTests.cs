@@ -209,18 +209,7 @@ public sealed class DeferredWritesTests : IDisposable
     {
         using var disk = new SmallDisk(mebibytes: 64);
         var time = new ManualTime(); // the store does not notice that the disk is full until it moves
-        await using var store = RocksDbStore.Open(
-            new RocksDbStoreOptions
-            {
-                Directory = disk["store"],
-                Shards = 1,
-                FreeBytesReserve = 16 << 20,
-            },
-            time
-        );
-        await WriteAsync(store, 1, 4, "k");
-        disk.Fill();
-        await Assert.ThrowsAsync<StoreException>(() => store.CheckpointAsync(_temporary["copy"], Cancel).AsTask());
+        await using var store = await OpenWithRefusingDatabaseAsync(disk, time);
         await WriteAsync(store, 2, 4, "k"); // the last page of the log has room
         Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Os, Cancel));
         time.Advance(TimeSpan.FromSeconds(1));
@@ -229,6 +218,19 @@ public sealed class DeferredWritesTests : IDisposable
         // Once the writer has answered this, it has replayed the log.
         Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Fsync, Cancel));
         await AssertHoldsAsync(store, new() { ["k"] = 2 });
+    }
+
+    [Fact]
+    public async Task A_listing_fails_rather_than_leave_out_names_that_the_database_has_refused()
+    {
+        using var disk = new SmallDisk(mebibytes: 64);
+        await using var store = await OpenWithRefusingDatabaseAsync(disk, new ManualTime());
+        await WriteAsync(store, 2, 4, "new"); // the last page of the log has room
+        await Assert.ThrowsAsync<StoreException>(() => store.NamesAsync(default, default, 10, Cancel).AsTask());
+
+        // Once the writer has answered this, it has replayed the log.
+        Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Fsync, Cancel));
+        await AssertHoldsAsync(store, new() { ["k"] = 1, ["new"] = 2 });
     }
 
     [Fact]
@@ -260,6 +262,24 @@ public sealed class DeferredWritesTests : IDisposable
                 await Task.Yield();
             }
         }
+    }
+
+    // Writes the key "k", and fills the disk. RocksDB takes no writes once it has failed to write a sorted file.
+    private async Task<RocksDbStore> OpenWithRefusingDatabaseAsync(SmallDisk disk, ManualTime time)
+    {
+        var store = RocksDbStore.Open(
+            new RocksDbStoreOptions
+            {
+                Directory = disk["store"],
+                Shards = 1,
+                FreeBytesReserve = 16 << 20,
+            },
+            time
+        );
+        await WriteAsync(store, 1, 4, "k");
+        disk.Fill();
+        await Assert.ThrowsAsync<StoreException>(() => store.CheckpointAsync(_temporary["copy"], Cancel).AsTask());
+        return store;
     }
 
     private static RocksDbStore Open(string directory, int tableBytes = 1 << 20) =>

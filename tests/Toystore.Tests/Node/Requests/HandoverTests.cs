@@ -18,6 +18,25 @@ public sealed class HandoverTests
             Assert.IsType<WriteOutcome.Done>(answer.Result)
         );
 
+    // Null is no failure: the Redis door writes such a key by itself.
+    [Fact]
+    public void No_write_of_a_batch_fails_and_those_that_the_node_refuses_are_left_undone()
+    {
+        var answers = Run(
+            static async (node, key) =>
+            {
+                var batch = node.BatchAfter(null);
+                var count = Enumerable.Range(0, 8).Count(number => batch.TryWrite($"lww:{key}:{number}", new byte[1]));
+                await batch.EndAsync();
+                return Enumerable.Range(0, count).Select(batch.OutcomeOf).ToList();
+            }
+        );
+        Assert.Equal(
+            [null, nameof(WriteOutcome.Done)],
+            answers.SelectMany(static answer => answer.Result).Select(static outcome => outcome?.GetType().Name).Distinct().Order()
+        );
+    }
+
     [Fact]
     public void No_increment_of_a_string_fails_and_no_number_is_given_out_twice() =>
         AssertCounted(
