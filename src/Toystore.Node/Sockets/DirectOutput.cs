@@ -18,7 +18,7 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
     private byte[]? _buffer; // rented from the first write to the flush
     private int _length;
     private bool _isQueuing; // true if writes go to the pipe until the next flush
-    private long _queuedBytes; // in the pipe, flushed or not
+    private long _queuedBytes; // in the pipe, flushed or not; more if the pipe has refused some
     private volatile bool _isCancelled; // true if the pipe may have a cancellation for the next flush
 
     /// <inheritdoc/>
@@ -48,12 +48,37 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
     }
 
     /// <inheritdoc/>
-    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
-        EndWith(_buffer.AsSpan(0, _length), cancellationToken);
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        if (TrySend(_buffer.AsSpan(0, _length), out var sent, cancellationToken))
+        {
+            Release();
+            return default;
+        }
+
+        Queue(_buffer.AsSpan(sent, _length - sent));
+        (_isQueuing, _isCancelled) = (false, false);
+        return queue.FlushAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default) =>
-        _length == 0 ? EndWith(source.Span, cancellationToken) : base.WriteAsync(source, cancellationToken);
+    /// <remarks>Another thread may complete the output meanwhile, if nothing else is unflushed: the pipe copies under its lock.</remarks>
+    public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default)
+    {
+        if (_buffer is not null)
+        {
+            return base.WriteAsync(source, cancellationToken);
+        }
+
+        if (TrySend(source.Span, out var sent, cancellationToken))
+        {
+            return default;
+        }
+
+        Interlocked.Add(ref _queuedBytes, source.Length - sent);
+        (_isQueuing, _isCancelled) = (false, false);
+        return queue.WriteAsync(source[sent..], cancellationToken);
+    }
 
     /// <inheritdoc/>
     public override void CancelPendingFlush()
@@ -87,32 +112,24 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
         return !_isQueuing;
     }
 
-    // Flushes, with these bytes after those in the pipe. A flush of nothing asks the pipe whether the connection is over.
-    private ValueTask<FlushResult> EndWith(ReadOnlySpan<byte> bytes, CancellationToken cancellationToken)
+    // Returns true if the socket has taken all of the bytes. If it has failed, the reader of the pipe meets the error again, and closes the
+    // connection. A flush of nothing is left to the pipe, which knows whether the connection is over.
+    private bool TrySend(ReadOnlySpan<byte> bytes, out int sent, CancellationToken cancellationToken)
     {
-        var isDirect = !_isQueuing && !_isCancelled && !cancellationToken.IsCancellationRequested && Volatile.Read(ref _queuedBytes) == 0;
-        var sent = isDirect ? Send(bytes) : 0;
-        if (sent > 0 && sent == bytes.Length)
+        sent = 0;
+        if (bytes.IsEmpty || _isQueuing || _isCancelled || cancellationToken.IsCancellationRequested || Volatile.Read(ref _queuedBytes) > 0)
         {
-            Release();
-            return default;
+            return false;
         }
 
-        Queue(bytes[sent..]);
-        (_isQueuing, _isCancelled) = (false, false);
-        return queue.FlushAsync(cancellationToken);
-    }
-
-    // Returns the number of bytes that the socket has taken. The reader of the pipe meets an error again, and closes the connection.
-    private int Send(ReadOnlySpan<byte> bytes)
-    {
         try
         {
-            return bytes.IsEmpty ? 0 : socket.Send(bytes, SocketFlags.None, out _);
+            sent = socket.Send(bytes, SocketFlags.None, out _);
+            return sent == bytes.Length;
         }
         catch (ObjectDisposedException)
         {
-            return 0;
+            return false;
         }
     }
 

@@ -84,12 +84,15 @@ public sealed class SocketLoopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bytes_that_were_not_flushed_are_sent_before_the_end()
+    public async Task Bytes_that_were_not_flushed_are_sent_before_the_end_and_those_of_a_cancelled_write_are_not()
     {
         await _client.ConnectAsync(_listener.EndPoint, Cancel);
         using var answer = new StreamReader(new NetworkStream(_client));
         await using (var served = (await _listener.AcceptAsync(Cancel))!)
         {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                served.Transport.Output.WriteAsync("never"u8.ToArray(), new CancellationToken(canceled: true)).AsTask()
+            );
             served.Transport.Output.Write("bye"u8);
         }
 
