@@ -84,6 +84,8 @@ internal sealed class SimulationCommandLine
     };
     private readonly Option<bool> _json = new("--json") { Description = "Print JSON at the end, and nothing else on the standard output." };
 
+    private bool _isInterrupted; // the exit code does not tell, if a seed has failed before
+
     /// <param name="terminal">Where it is.</param>
     /// <param name="actions">What it does.</param>
     public SimulationCommandLine(Terminal terminal, ProgramActions actions) => (_terminal, _actions) = (terminal, actions);
@@ -96,7 +98,7 @@ internal sealed class SimulationCommandLine
     {
         var first = args.TakeWhile(static word => word != Then).ToList();
         var code = await RunOneLineAsync(first, cancellationToken);
-        if (first.Count == args.Count || code is ExitCode.Usage or ExitCode.Interrupted)
+        if (first.Count == args.Count || _isInterrupted || code == ExitCode.Interrupted)
         {
             return code;
         }
@@ -178,6 +180,10 @@ internal sealed class SimulationCommandLine
                 {
                     await _terminal.Error.WriteLineAsync(e.Message);
                     return ExitCode.Usage;
+                }
+                finally
+                {
+                    _isInterrupted = cancellationToken.IsCancellationRequested;
                 }
             }
         );

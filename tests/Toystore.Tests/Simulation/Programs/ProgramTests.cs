@@ -42,6 +42,14 @@ public sealed partial class ProgramTests : IDisposable
         );
     }
 
+    // Bugs that cannot be planted end with the same code as a wrong command line.
+    [Fact]
+    public async Task A_command_line_that_cannot_run_keeps_no_later_one_from_it()
+    {
+        Assert.Equal(ExitCode.Usage, await RunAsync("--seeds 0 then --seeds 3".Split(' ')));
+        Assert.Equal("3 passed, 0 failed", LastLine());
+    }
+
     [Theory]
     [InlineData("Say what to run: --seed 42")]
     [InlineData("--seed is a whole number, 0 to 18446744073709551615; 'x' is not.", "--seed", "x")]
