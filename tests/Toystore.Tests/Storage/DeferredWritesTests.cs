@@ -224,8 +224,10 @@ public sealed class DeferredWritesTests : IDisposable
     public async Task A_listing_fails_rather_than_leave_out_names_that_the_database_has_refused()
     {
         using var disk = new SmallDisk(mebibytes: 64);
-        await using var store = await OpenWithRefusingDatabaseAsync(disk, new ManualTime());
+        var time = new ManualTime();
+        await using var store = await OpenWithRefusingDatabaseAsync(disk, time);
         await WriteAsync(store, 2, 4, "new"); // the last page of the log has room
+        time.Advance(TimeSpan.FromSeconds(1)); // the store notices that the disk is full, and does not open for writing again
         await Assert.ThrowsAsync<StoreException>(() => store.NamesAsync(default, default, 10, Cancel).AsTask());
 
         // Once the writer has answered this, it has replayed the log.
