@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
 
@@ -12,8 +11,8 @@ internal static class ExchangeParts
     /// <summary>Writes a run: the number of times that a value repeats, and the value.</summary>
     public static void Run(this ByteWriter writer, int count, ulong value)
     {
-        var run = writer.Take(Varint.Size((ulong)count) + sizeof(ulong));
-        BinaryPrimitives.WriteUInt64LittleEndian(run[Varint.Write(run, (ulong)count)..], value);
+        writer.Count(count);
+        writer.U64(value);
     }
 
     /// <summary>Writes a row and some of its slots; all of them take one byte.</summary>

@@ -276,8 +276,7 @@ public static class RoundsCodec
     // Writes runs of equal readings: there are few different ones, and neighbouring slots usually share theirs.
     private static void Write(ByteWriter writer, SlotSet slots, SlotReadings readings)
     {
-        var runs = ArrayPool<(HybridTime Reading, int Length)>.Shared.Rent(Slot.Count);
-        var count = 0;
+        var runs = new List<(HybridTime Reading, int Length)>();
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
             var (left, some) = (slots[row], readings[row]);
@@ -286,25 +285,22 @@ public static class RoundsCodec
                 var run = some.RunOf(left, out var reading);
                 left &= ~run;
                 var length = (int)UInt128.PopCount(run);
-                if (count > 0 && runs[count - 1].Reading == reading)
+                if (runs.Count > 0 && runs[^1].Reading == reading)
                 {
-                    runs[count - 1].Length += length;
+                    runs[^1] = (reading, runs[^1].Length + length);
                 }
                 else
                 {
-                    runs[count++] = (reading, length);
+                    runs.Add((reading, length));
                 }
             }
         }
 
-        writer.Count(count);
-        writer.Reserve(count * (Varint.Size(Slot.Count) + sizeof(ulong)));
-        foreach (var (reading, length) in runs.AsSpan(0, count))
+        writer.Count(runs.Count);
+        foreach (var (reading, length) in runs)
         {
             writer.Run(length, reading.Value);
         }
-
-        ArrayPool<(HybridTime Reading, int Length)>.Shared.Return(runs);
     }
 
     private static RoundsAnswer.Reported Reported(ref ByteReader reader)
