@@ -13,6 +13,15 @@ public sealed class SlotTreesTests
     private static readonly Gen<(int Key, int Version)[]> Writes = Gen.Select(Gen.Int[0, 400], Gen.Int[0, 3]).Array[0, 1500];
 
     [Fact]
+    public void A_slot_is_empty_only_if_its_tree_is_known_and_has_no_key()
+    {
+        var (trees, empty, unknown) = (new SlotTrees(isStoreEmpty: true), new Slot(1), new Slot(2));
+        trees.Apply(new TreeChange(Slot, new KeyHash(1), default, new VersionsHash(1)));
+        trees.Doubt(unknown);
+        Assert.Equal([empty], trees.EmptyOf(new SlotSet([Slot, empty, unknown])).ToArray());
+    }
+
+    [Fact]
     public void Every_depth_is_a_fold_of_what_was_written() =>
         Writes.Sample(
             writes =>
