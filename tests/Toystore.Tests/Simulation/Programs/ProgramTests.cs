@@ -15,6 +15,9 @@ public sealed partial class ProgramTests : IDisposable
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
     private readonly ManualTime _time = new();
+    private readonly CancellationTokenSource _interrupt = CancellationTokenSource.CreateLinkedTokenSource(
+        TestContext.Current.CancellationToken
+    );
     private RunSeed _run = (seed, options) => ScriptedRuns.Passed(seed);
 
     private IdleFigures _idle = new(TimeSpan.FromHours(1), TimeSpan.FromSeconds(2), 12345, null);
@@ -28,6 +31,7 @@ public sealed partial class ProgramTests : IDisposable
     {
         _output.Dispose();
         _error.Dispose();
+        _interrupt.Dispose();
     }
 
     [Fact]
@@ -40,6 +44,18 @@ public sealed partial class ProgramTests : IDisposable
             ["2 passed, 0 failed", "0 passed, 1 failed", "3 passed, 0 failed"],
             _output.ToString().Split('\n').Where(line => line.EndsWith(" failed", StringComparison.Ordinal))
         );
+    }
+
+    [Fact]
+    public async Task An_interrupt_ends_joined_command_lines_also_when_a_seed_has_failed()
+    {
+        _run = (seed, _) =>
+        {
+            _interrupt.Cancel();
+            return ScriptedRuns.Failed(seed, FailureKind.LostWrite, 0);
+        };
+        Assert.Equal(ExitCode.Of(FailureKind.LostWrite), await RunAsync("--seeds 1 --shrink 0 then --seeds 3".Split(' ')));
+        Assert.Equal("0 passed, 1 failed", LastLine());
     }
 
     // Bugs that cannot be planted end with the same code as a wrong command line.
@@ -412,5 +428,5 @@ public sealed partial class ProgramTests : IDisposable
                 MeasureTopology = (_, seed, members) => _joined = (seed, members),
                 MeasureSwim = (_, parts, seed, members) => _swim = (parts.Count, seed, members),
             }
-        ).RunAsync(args, TestContext.Current.CancellationToken);
+        ).RunAsync(args, _interrupt.Token);
 }
