@@ -15,6 +15,7 @@ internal static class JobCodec
     /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
+    private const int BytesBesideWords = 64; // of a usual job
     private const int OfTransaction = 1;
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
@@ -46,7 +47,7 @@ internal static class JobCodec
     /// <summary>Encodes jobs.</summary>
     public static ReadOnlyMemory<byte> Encode(JobBatch batch)
     {
-        var bytes = new ArrayBufferWriter<byte>();
+        var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
         var to = new ByteWriter(bytes);
         to.Bool(batch.IsToDeputy);
         to.Count(batch.Jobs.Length);

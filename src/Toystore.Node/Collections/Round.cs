@@ -12,7 +12,7 @@ namespace Toystore.Node.Collections;
 /// One round of the node that runs a slot's commands: it locks and opens the keys of all jobs that wait, runs these one after the other
 /// in memory, and stores what they have changed together. So any number of jobs cost one quorum read for each key, and one quorum write.
 /// </summary>
-internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
+internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
 {
     private const int KeysMax = 100_000; // that one job may open by and by
     private const int ReplacedBytesMax = 32 << 20; // later jobs wait for the next round
@@ -42,6 +42,8 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
     private bool _hasStep;
 
+    private bool IsFull => _keys.Journal.Count >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
+
     /// <summary>
     /// Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.
     /// </summary>
@@ -50,6 +52,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
     {
         var replies = new IReadOnlyList<Reply>[batches.Length];
         var isStored = false;
+        _batches = batches;
         try
         {
             foreach (var batch in batches)
@@ -149,8 +152,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
         foreach (var job in batch.Jobs)
         {
             var before = _keys.Journal.Count;
-            var isFull = before >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
-            if (isFull || await RunAsync(job, batch.IsToDeputy) is not { } reply)
+            if (IsFull || await RunAsync(job, batch.IsToDeputy) is not { } reply)
             {
                 break;
             }
@@ -168,7 +170,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             }
 
             var hasChanged = _keys.Journal.Count > before;
-            _hasStep |= hasChanged && job.IsStep;
+            _hasStep |= hasChanged && (job.IsStep || _keys.HasStepped);
             if (_keys.Journal.Count > 0)
             {
                 _afterChange.Add((replies, replies.Count, hasChanged));
@@ -188,9 +190,7 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
             job.IsStep ? Certainty.Strict
             : job.IsWrite ? Certainty.Alone
             : Certainty.Sloppy;
-        var access = cluster.Topology.Access;
-        _keys.Permit = job.User is { } name && access.Find(name) is { IsOn: true } user ? access.PermitOf(user) : null;
-        if (job.User is not null && _keys.Permit is null)
+        if (!TakePermitOf(job))
         {
             return UnknownUser;
         }
@@ -204,7 +204,14 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
                 return NoQuorum;
             }
 
+            (var before, _keys.HasStepped) = (_keys.Journal.Count, false);
             var (reply, missing) = Run(job);
+            if (_keys.HasStepped && (_certainty < Certainty.Strict || isToDeputy))
+            {
+                _keys.UndoTo(before);
+                return NoQuorum;
+            }
+
             if (_keys.TakeRefusals() is { } refusals && missing is null) // a job that misses keys runs again
             {
                 parts.Refused(job.User!, refusals);
@@ -231,13 +238,22 @@ internal sealed class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot
                 return TooManyRuns;
             }
 
-            foreach (var key in missing)
+            _keys.RestartDraws(seed);
+            foreach (var key in missing.Concat(Scout(job)))
             {
                 await BeginToOpenAsync(key);
             }
 
             await FinishOpeningAsync();
         }
+    }
+
+    // Returns false if the job's user is not known here.
+    private bool TakePermitOf(Job job)
+    {
+        var access = cluster.Topology.Access;
+        _keys.Permit = job.User is { } name && access.Find(name) is { IsOn: true } user ? access.PermitOf(user) : null;
+        return job.User is null || _keys.Permit is not null;
     }
 
     // Returns the reply, or the keys that are not open, or neither if the job asks for a version that the commit has yet to make.

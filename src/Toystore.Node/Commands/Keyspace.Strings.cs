@@ -9,6 +9,12 @@ internal sealed partial class Keyspace : IKeys
     private const int PackedBytesMax = 64;
     private const int PackedIntegersMax = 512;
 
+    /// <summary>
+    /// True if a command has turned out to be a step (<see cref="StoreCommand.IsStep"/>): a new expiry writes a string again as it was
+    /// found, which would undo what the other side of a partition has made of it.
+    /// </summary>
+    public bool HasStepped { get; set; }
+
     /// <summary>Says what a key holds.</summary>
     public KeyLook Look(Key key) =>
         this[key].Content is { Collection: { Count: > 0 } collection } content
@@ -66,6 +72,7 @@ internal sealed partial class Keyspace : IKeys
         );
         if (result!.IsChanged)
         {
+            HasStepped |= content.Type == KeyType.String && this[key].Changes == 0;
             Set(
                 key,
                 after is null || content.Type == KeyType.String

@@ -172,7 +172,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         {
             if (!_open.ContainsKey(key))
             {
-                throw new KeysNeededException([.. keys.ToArray().Where(each => !_open.ContainsKey(each)).Distinct()]);
+                Guess([.. keys.ToArray().Where(each => !_open.ContainsKey(each)).Distinct()]);
             }
         }
     }
@@ -181,7 +181,18 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public OpenKey? IfOpen(Key key) => _open.GetValueOrDefault(key);
 
     /// <summary>Returns an open key.</summary>
-    public OpenKey this[Key key] => _open.TryGetValue(key, out var open) ? open : throw new KeysNeededException([key]);
+    public OpenKey this[Key key]
+    {
+        get
+        {
+            if (!_open.TryGetValue(key, out var open))
+            {
+                Guess([key]);
+            }
+
+            return open ?? _open[key];
+        }
+    }
 
     /// <summary>Returns the type of a key.</summary>
     public KeyType TypeOf(Key key) => this[key].Content.Type;

@@ -16,6 +16,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     private const int ElementSteps = 10;
     private const int ChangeBytes = 256;
     private const int BytesCopiedInStep = 16;
+    private const long StepsAfterGuess = 10_000_000; // a wrong guess may make a loop endless
 
     // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
     private static readonly FrozenSet<string> Scanning = (
@@ -26,7 +27,6 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         .Split(' ')
         .ToFrozenSet(StringComparer.Ordinal);
 
-    private readonly KeyScout _scout = new(keys, budget);
     private readonly int _changesBefore = keys.Journal.Count;
     private LuaTable? _keys;
     private LuaTable? _arguments;
@@ -40,7 +40,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     public Reply Run(Script script, Words request, int keyCount)
     {
         (_keys, _arguments) = (TableOf(request, 3, 3 + keyCount), TableOf(request, 3 + keyCount, request.Count));
-        return _scout.Watch(() => ResultOf(script));
+        return keys.Guessing(() => ResultOf(script));
     }
 
     /// <summary>Runs a command whose words are strings and numbers.</summary>
@@ -126,7 +126,8 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
 
         var mark = keys.Journal.Count;
         Budget.Spend(StepsOf(command, request));
-        var reply = _scout.Run(request);
+        var reply = keys.Run(request);
+        Budget.Limit(keys.HasGuessed ? StepsAfterGuess : long.MaxValue);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
         if (keys.Journal.Count == mark + 1 && keys.Journal[mark] is Change.OfKey(var key, var before) && keys.JoinLast(_changesBefore))
         {

@@ -170,6 +170,31 @@ public sealed class RoundTests
             }
         );
 
+    // Each script learns the name of its second key from its first.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_unnamed_keys_of_scripts_that_run_together_are_read_together(bool isTransaction) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                const int Scripts = 30;
+                const string Source =
+                    "local id = redis.call('incr', KEYS[1]) return redis.call('rpush', redis.call('get', '{t}job' .. id), id) * id";
+                var (ids, commands) = (Enumerable.Range(1, Scripts).ToList(), cluster.Nodes[owners[0]].Engine.Commands);
+                await cluster.ExecAsync(0, [.. ids.Select(id => $"set {{t}}job{id} {{t}}log{id}")]);
+                cluster.Link(owners[0], owners[1]).Delay = cluster.Link(owners[0], owners[2]).Delay = static () =>
+                    TimeSpan.FromMilliseconds(10);
+                var (began, script) = (cluster.Time.GetTimestamp(), Words.Of("eval", Source, 1, "{t}").Kept());
+                var reply = isTransaction
+                    ? await commands.RunAsync(new Job([.. ids.Select(_ => script)]) { IsTransaction = true })
+                    : new Reply.Array(await Task.WhenAll(ids.ConvertAll(_ => commands.RunAsync(script).AsTask())));
+                Assert.Equal($"[{string.Join(' ', ids)}]", Asking.Text(reply));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 10, 10 * Scripts);
+                Assert.Equal("[30 [30]]", await cluster.ExecAsync(0, "get {t}", "lrange {t}log30 0 -1"));
+            }
+        );
+
     [Fact]
     public void A_script_that_finds_keys_for_ever_is_ended_in_time_for_the_next_command() =>
         Run(

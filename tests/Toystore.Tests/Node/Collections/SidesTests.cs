@@ -29,6 +29,23 @@ public sealed class SidesTests
         });
 
     [Fact]
+    public void A_new_expiry_of_a_string_is_a_step_unless_the_string_is_written_with_it() => TestCluster.Run(Five, async cluster =>
+        {
+            var (owners, others) = Roles(cluster);
+            await cluster.AskAsync(0, "incr {t}");
+            await cluster.PassAsync(10);
+            cluster.Part(owners[2], others[0]);
+            Assert.Equal("2", await cluster.AskAsync(owners[0], "incr {t}"));
+            await cluster.PassAsync(6_000);
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[2], "expire {t} 9000"));
+            Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(owners[2], "sadd {t}set x", "expire {t} 9000"));
+            Assert.Equal("[OK 1]", await cluster.ExecAsync(owners[2], "set {t}new x", "expire {t}new 9000"));
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal("[2 -1 0 x]", await cluster.ExecAsync(0, "get {t}", "ttl {t}", "scard {t}set", "get {t}new"));
+        });
+
+    [Fact]
     public void An_add_where_no_element_is_known_keeps_the_expiry() => TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);

@@ -81,7 +81,7 @@ public sealed class ScriptTests
 
     [Theory]
     [InlineData("for i = 1, 300 do redis.call('set', '{a}' .. i, i) end", 300)]
-    [InlineData("for i = 1, 3000 do redis.call('sadd', '{a}' .. i, i) end", KeyScout.KeysMax)]
+    [InlineData("for i = 1, 3000 do redis.call('sadd', '{a}' .. i, i) end", Keyspace.GuessesMax)]
     [InlineData("if not redis.call('get', '{a}1') then redis.call('get', '{b}1') end", 1)]
     [InlineData("return redis.call('get', '{a}1') + 1", 1)]
     [InlineData("while not redis.call('get', '{a}1') do end", 1)]
