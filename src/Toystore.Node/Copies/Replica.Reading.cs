@@ -98,6 +98,10 @@ internal sealed partial class Replica
         return RecordFormat.TryReadLastValue(place, into[..bytes], now, out value, out digest, out var flags) && flags == RecordFlags.None;
     }
 
+    /// <summary>True if the record of a key is in memory, and its last write is the head of a collection.</summary>
+    public bool HasHead(Key key) =>
+        TryReadToReplace(StoreKey.Data(key), 0, out var held) && held.Container.LastWrite?.Kind == ValueKind.Collection;
+
     /// <summary>Reads a key as <see cref="ReadAsync"/> does, but the values may come without their bytes.</summary>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
@@ -25,7 +26,7 @@ internal sealed class Claims
     }
 
     /// <summary>True if a request has to wait until earlier ones have ended.</summary>
-    public bool Clashes(Command command, RespRequest request)
+    public bool Clashes(Command command, Words request)
     {
         if (!_hasWrites && (!command.Writes || _uses.Count == 0))
         {
@@ -51,15 +52,9 @@ internal sealed class Claims
     }
 
     /// <summary>
-    /// Returns the form of a command that spares a request the wait, as for <c>EXPIRE</c> after <c>HSET</c>; otherwise the command.
-    /// </summary>
-    public Command FormOf(Command command, RespRequest request) =>
-        command.Queued is { } queued && Clashes(command, request) && !Clashes(queued, request) ? queued : command;
-
-    /// <summary>
     /// Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.
     /// </summary>
-    public void Add(Command command, RespRequest request, bool isPostponed = false)
+    public void Add(Command command, Words request, bool isPostponed = false)
     {
         _hasWrites |= command.Writes;
         var use =
@@ -83,7 +78,7 @@ internal sealed class Claims
     }
 
     // A request with keys in several slots takes several steps, between which others could pass it.
-    private static bool IsInQueue(Command command, RespRequest request)
+    private static bool IsInQueue(Command command, Words request)
     {
         if (!command.IsQueued)
         {

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
@@ -13,6 +15,9 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     private static readonly Reply OnlyStrings = new Reply.Error(
         "ERR Collections, transactions and scripts need a member of the cluster in this process: AddToystore"
     );
+
+    /// <summary>The keys of the steps that are under way outside the queues, for any connection (<see cref="RespSession.QueuesSteps"/>).</summary>
+    public ConcurrentDictionary<Key, bool> Stepping { get; } = new();
 
     /// <summary>The commands that clients may send.</summary>
     public IEnumerable<Command> All =>
@@ -37,7 +42,13 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         };
         if (store.RunAnywhereAsync is { } anywhere)
         {
-            return queued with { RunAsync = (session, request) => anywhere(session.Keys, request), IsQueued = false, Queued = queued };
+            return queued with
+            {
+                RunAsync = (session, request) => anywhere(session.Keys, request),
+                IsQueued = false,
+                Queued = queued,
+                SuitsQueue = store.IsWrite ? (session, request, waits) => SuitsQueue(session, store, request, waits) : null,
+            };
         }
 
         return store.WaitsFor is null
@@ -66,6 +77,22 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         {
             return new ValueTask<Reply>(problem.Reply);
         }
+    }
+
+    // EXPIRE and DEL of a collection would otherwise find out only from its owners that they belong in the queue.
+    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, bool waits)
+    {
+        if (waits)
+        {
+            session.QueuesSteps = true;
+        }
+
+        return session is { R: null, W: null }
+            && store.KeyFirst == 1
+            && (store.KeyLast == 1 || request.Count == 2)
+            && request.TryKey(1, out var key)
+            && node?.CommandsFor(writes: true, out _) is { } commands
+            && (commands.HoldsCollection(key) || (session.QueuesSteps && store.IsStep(request) && commands.RunsSteps(key)));
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)

@@ -169,11 +169,14 @@ internal sealed partial class RespConnection(
 
         var (command, problem) = Find(request);
         var waits = false; // true if the request runs only when its reply is next
+        var transaction =
+            command?.Name == "exec" && session is { Transaction.SuitsQueue: true, IsWatching: false } ? session.Transaction : null;
+        var isAlone = command is { IsAlone: true } && transaction is null;
         if (command is not null)
         {
-            if (command.IsAlone || _claims.Clashes(command, request))
+            if (isAlone || _claims.Clashes(command, request) || transaction?.Clashes(_claims) == true)
             {
-                waits = !await RestAsync(command.IsAlone);
+                waits = !await RestAsync(isAlone || command.IsForTransactions);
                 if (_isCut)
                 {
                     request.Dispose();
@@ -182,6 +185,7 @@ internal sealed partial class RespConnection(
             }
 
             _claims.Add(command, request, isPostponed: waits);
+            transaction?.Claim(_claims);
         }
 
         if (command is { IgnoresPauses: false } && !connections.MayBegin(command).IsCompleted && !await WaitAsync(command))
@@ -215,6 +219,13 @@ internal sealed partial class RespConnection(
             return;
         }
 
+        if (transaction is { HasMessages: true } && Volatile.Read(ref _queued) > 0)
+        {
+            var reached = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            transaction.Earlier = reached.Task;
+            await QueueAsync(new PendingReply(default) { Reached = reached });
+        }
+
         var isFirst = Volatile.Read(ref _queued) == 0;
         var running =
             command is null ? new ValueTask<Reply>(problem!)
@@ -240,7 +251,7 @@ internal sealed partial class RespConnection(
             return;
         }
 
-        if (command is { IsAlone: true })
+        if (isAlone && command is not null)
         {
             await RestAsync(isAlone: true);
         }
@@ -352,10 +363,19 @@ internal sealed partial class RespConnection(
         return (
             command is null ? null
             : Waits(command, request) ? command.Waiting
-            : command.Queued is { } queued && session.ReadsWatched(command.Store!, request) ? queued
-            : _claims.FormOf(command, request),
+            : command.Queued is { } queued && JoinsQueue(command, queued, request) ? queued
+            : command,
             problem
         );
+    }
+
+    // The queue of its slot spares a request the wait for those that are in it already, as with EXPIRE after HSET.
+    private bool JoinsQueue(Command command, Command queued, RespRequest request)
+    {
+        var waits = _claims.Clashes(command, request);
+        return (waits && !_claims.Clashes(queued, request))
+            || session.ReadsWatched(command.Store!, request)
+            || command.SuitsQueue?.Invoke(session, request, waits) == true;
     }
 
     // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.

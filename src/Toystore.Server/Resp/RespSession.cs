@@ -84,6 +84,13 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The keys that the client watches, each with its version then; null if that could not be read.</summary>
     public Dictionary<Key, long?> Watched => _watched ??= [];
 
+    /// <summary>
+    /// True once a write of the client has had to wait for another request of its key. Its steps on strings then join the queues of their
+    /// slots, where those of one key share a quorum read and a write, and none holds up the connection. A step that meets no other is
+    /// cheaper outside.
+    /// </summary>
+    public bool QueuesSteps { get; set; }
+
     /// <summary>True if the client watches any key.</summary>
     public bool IsWatching => _watched is { Count: > 0 };
 

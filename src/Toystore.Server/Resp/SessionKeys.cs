@@ -43,13 +43,28 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     }
 
     /// <inheritdoc/>
-    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null) =>
-        await store.UpdateAsync(key, update, Write with { W = session.W, Precondition = condition }) switch
+    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null)
+    {
+        var isFirst = owners.Stepping.TryAdd(key, true);
+        if (!isFirst)
         {
-            WriteOutcome.Done done => (done.Update!, null),
-            WriteOutcome.PreconditionFailed => (null, null),
-            var outcome => (null, Errors.Of(outcome, update)),
-        };
+            session.QueuesSteps = true;
+        }
+
+        try
+        {
+            return await store.UpdateAsync(key, update, Write with { W = session.W, Precondition = condition }) switch
+            {
+                WriteOutcome.Done done => (done.Update!, null),
+                WriteOutcome.PreconditionFailed => (null, null),
+                var outcome => (null, Errors.Of(outcome, update)),
+            };
+        }
+        finally
+        {
+            _ = isFirst && owners.Stepping.TryRemove(key, out _);
+        }
+    }
 
     /// <inheritdoc/>
     public async ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key)

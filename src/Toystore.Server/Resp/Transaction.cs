@@ -18,6 +18,29 @@ internal sealed class Transaction
     /// <summary>True if a request was refused, so that <c>EXEC</c> will run none.</summary>
     public bool IsSpoiled { get; private set; }
 
+    /// <summary>
+    /// True if the transaction may be under way together with other requests of its connection, as a command in the queue of its slot is:
+    /// it is small, names all its keys, and has no commands of the door but messages.
+    /// </summary>
+    public bool SuitsQueue =>
+        ValueRoom.IsSmall(_bytes)
+        && _requests.TrueForAll(static each =>
+            each.Command is { IsAlone: false, IsScript: false } and ({ Store: not null } or { FollowsWrites: true })
+        );
+
+    /// <summary>True if the transaction publishes messages.</summary>
+    public bool HasMessages => _requests.Exists(static each => each.Command.FollowsWrites);
+
+    /// <summary>The end of the connection's earlier requests, which the messages wait for.</summary>
+    public Task Earlier { get; set; } = Task.CompletedTask;
+
+    /// <summary>True if the transaction has to wait until earlier requests have ended.</summary>
+    public bool Clashes(Claims claims) =>
+        _requests.Exists(each => each.Command.Store is not null && claims.Clashes(each.Command.Queued ?? each.Command, each.Request));
+
+    /// <summary>Adds the keys of the transaction to those in progress.</summary>
+    public void Claim(Claims claims) => _requests.ForEach(each => claims.Add(each.Command.Queued ?? each.Command, each.Request));
+
     /// <summary>Queues a request, and returns its reply for now.</summary>
     public Reply Add(Command command, RespRequest request)
     {

@@ -19,6 +19,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
             Own("multi", 1, (session, _) => new(Begin(session))) with
             {
                 IgnoresPauses = true,
+                IsAlone = false,
             },
             Own("exec", 1, (session, _) => RunAsync(session)) with
             {
@@ -150,6 +151,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
             return ran;
         }
 
+        await transaction.Earlier;
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
             replies[index] ??= requests[index].Command.Store is null ? await RunHereAsync(session, requests[index]) : stored[next++];

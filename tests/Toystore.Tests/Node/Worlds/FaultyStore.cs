@@ -65,7 +65,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>Ends the writes that wait, in order, or so many of them.</summary>
     public void ReleaseWrites(int count = int.MaxValue)
     {
-        _holdsWrites = count != int.MaxValue;
+        lock (_heldWrites)
+        {
+            _holdsWrites = count != int.MaxValue;
+        }
+
         while (count-- > 0 && _heldWrites.TryDequeue(out var held))
         {
             var written = Write(held.Batch);
@@ -179,14 +183,17 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         batch = CopiesBatches ? CopyOf(batch) : batch;
         Asked.Add((batch, durability));
         WhenAsked?.Invoke(batch);
-        if (!_holdsWrites)
+        lock (_heldWrites) // a test with real threads may release the writes meanwhile
         {
-            return new ValueTask<StoreWrite>(Write(batch));
+            if (_holdsWrites)
+            {
+                var done = new TaskCompletionSource<StoreWrite>();
+                _heldWrites.Enqueue((batch, done));
+                return new ValueTask<StoreWrite>(done.Task);
+            }
         }
 
-        var done = new TaskCompletionSource<StoreWrite>();
-        _heldWrites.Enqueue((batch, done));
-        return new ValueTask<StoreWrite>(done.Task);
+        return new ValueTask<StoreWrite>(Write(batch));
     }
 
     public async ValueTask<StorePage> ScanAsync(
