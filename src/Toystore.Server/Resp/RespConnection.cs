@@ -169,9 +169,8 @@ internal sealed partial class RespConnection(
 
         var (command, problem) = Find(request);
         var waits = false; // true if the request runs only when its reply is next
-        var transaction =
-            command?.Name == "exec" && session is { Transaction.SuitsQueue: true, IsWatching: false } ? session.Transaction : null;
-        var isAlone = command is { IsAlone: true } && transaction is null;
+        var isAlone = command is { IsAlone: true } && !TransactionCommands.JoinsQueue(command, session, request);
+        var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
         if (command is not null)
         {
             if (isAlone || _claims.Clashes(command, request) || transaction?.Clashes(_claims) == true)

@@ -11,7 +11,7 @@ namespace Toystore.Server.Resp;
 /// <param name="first">The caller before any <c>AUTH</c>.</param>
 internal sealed class RespSession(long id, Caller first)
 {
-    private Dictionary<Key, long?>? _watched;
+    private Dictionary<Key, Task<Reply>>? _watched;
     private IDisposable? _tokenUse;
 
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
@@ -81,8 +81,8 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The open transaction; null if there is none.</summary>
     public Transaction? Transaction { get; set; }
 
-    /// <summary>The keys that the client watches, each with its version then; null if that could not be read.</summary>
-    public Dictionary<Key, long?> Watched => _watched ??= [];
+    /// <summary>The keys that the client watches, each with the read of its version. A reply that is no number counts as changed.</summary>
+    public Dictionary<Key, Task<Reply>> Watched => _watched ??= [];
 
     /// <summary>
     /// True once a write of the client has had to wait for another request of its key. Its steps on strings then join the queues of their

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 
@@ -33,6 +34,23 @@ internal sealed class Transaction
 
     /// <summary>The end of the connection's earlier requests, which the messages wait for.</summary>
     public Task Earlier { get; set; } = Task.CompletedTask;
+
+    /// <summary>True if a request names a key, so that <see cref="Claim"/> covers it.</summary>
+    public bool Names(Key key)
+    {
+        foreach (var (command, request) in _requests.Where(static each => each.Command.Store is not null))
+        {
+            foreach (var index in command.KeysOf(request))
+            {
+                if (request.Word(index).SequenceEqual(key.Span))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>True if the transaction has to wait until earlier requests have ended.</summary>
     public bool Clashes(Claims claims) =>

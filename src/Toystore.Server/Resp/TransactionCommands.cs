@@ -13,6 +13,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
     private const int WatchedMax = 10_000;
 
     private static readonly Reply Aborted = new Reply.Error("EXECABORT Transaction discarded because of previous errors.");
+    private static readonly Reply TooManyWatched = new Reply.Error($"ERR A connection watches at most {WatchedMax} keys.");
 
     public IEnumerable<Command> All =>
         [
@@ -33,9 +34,23 @@ internal sealed class TransactionCommands(OwnerCommands owners)
             {
                 KeyFirst = 1,
                 KeyLast = -1,
+                IsQueued = true,
             },
             new("unwatch", 1, static (session, _) => new(Forget(session))) { IsAlone = true },
         ];
+
+    /// <summary>
+    /// True for a <c>WATCH</c> or an <c>EXEC</c> that need not be alone (<see cref="Command.IsAlone"/>): it is done with the session when it
+    /// has joined the queue of its slot. StackExchange.Redis would otherwise hold up all callers of a process for each transaction.
+    /// </summary>
+    public static bool JoinsQueue(Command command, RespSession session, RespRequest request) =>
+        command.Name switch
+        {
+            "watch" => request.Count == 2,
+            "exec" => session.Transaction is { SuitsQueue: true } transaction
+                && (!session.IsWatching || session.Watched.All(each => each.Value.IsCompleted && transaction.Names(each.Key))),
+            _ => false,
+        };
 
     private static Command Own(string name, int arity, CommandAction run) =>
         new(name, arity, run) { IsAlone = true, IsForTransactions = true };
@@ -61,7 +76,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
 
     private static (Transaction? Transaction, (Key, long?)[] Watched) End(RespSession session)
     {
-        (Transaction?, (Key, long?)[]) ended = (session.Transaction, [.. session.Watched.Select(static each => (each.Key, each.Value))]);
+        var ended = (session.Transaction, session.Watched.Select(static each => (each.Key, VersionOf(each.Value))).ToArray());
         if (session.Transaction is not null)
         {
             session.Transaction = null;
@@ -70,6 +85,9 @@ internal sealed class TransactionCommands(OwnerCommands owners)
 
         return ended;
     }
+
+    private static long? VersionOf(Task<Reply> read) =>
+        read is { IsCompletedSuccessfully: true, Result: Reply.Integer(var version) } ? version : null;
 
     // A key whose version could not be read counts as changed: many clients send EXEC without looking at the reply of WATCH.
     private async ValueTask<Reply> WatchAsync(RespSession session, RespRequest request)
@@ -89,13 +107,13 @@ internal sealed class TransactionCommands(OwnerCommands owners)
 
             if (session.Watched.Count == WatchedMax)
             {
-                session.Watched[session.Watched.Keys.First()] = null;
-                return new Reply.Error($"ERR A connection watches at most {WatchedMax} keys.");
+                session.Watched[session.Watched.Keys.First()] = Task.FromResult(TooManyWatched);
+                return TooManyWatched;
             }
 
-            var version = problem ?? await owners.RunAsync(Words.Of(NodeCommands.Version, key));
-            session.Watched[key] = (version as Reply.Integer)?.Value;
-            problem = version as Reply.Error;
+            var read = problem is null ? owners.RunAsync(Words.Of(NodeCommands.Version, key)).AsTask() : Task.FromResult(problem);
+            session.Watched[key] = read;
+            problem = await read as Reply.Error;
         }
 
         return problem ?? Reply.Ok;

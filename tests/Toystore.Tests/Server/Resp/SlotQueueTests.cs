@@ -98,6 +98,28 @@ public sealed class SlotQueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_watched_transaction_is_under_way_together_with_the_next_watch()
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("WATCH a"));
+        await SendWhileHeldAsync(client, "MULTI; PUBLISH news a; INCR a; EXEC; WATCH b; GET b; SET other 1; UNWATCH", "other");
+        Assert.Equal("+OK; +QUEUED; +QUEUED; [:0 :1]; +OK; $-1; +OK; +OK", await RepliesAsync(client, 8));
+    }
+
+    // The client shows a null as an empty array.
+    [Theory]
+    [InlineData("SET k 1; MULTI; INCR k; EXEC", "+OK; +OK; +QUEUED; []")]
+    [InlineData("SET k 1; MULTI; INCR {k}other; EXEC", "+OK; +OK; +QUEUED; []")]
+    [InlineData("SADD {k} 1; WATCH {k}; MULTI; SADD {k} 2; SCARD k; EXEC", ":1; +OK; +OK; +QUEUED; +QUEUED; [:1 :0]")]
+    public async Task A_watch_sees_the_writes_of_its_connection_that_are_still_under_way(string requests, string replies)
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("WATCH k"));
+        await SendWhileHeldAsync(client, requests, requests.Split(' ')[1]);
+        Assert.Equal(replies, await RepliesAsync(client, replies.Split(';').Length));
+    }
+
+    [Fact]
     public async Task The_messages_of_a_transaction_wait_for_earlier_writes_and_keep_their_order()
     {
         await using var client = _server.Connect();
