@@ -93,9 +93,13 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     /// <summary>True if this node has a key in memory, and it holds a collection. A hint only: the copy may be stale.</summary>
     public bool HoldsCollection(Key key) => parts.Replica.HasHead(key);
 
-    /// <summary>True if a job does the same for a step on a string as its first owner does for one that comes alone.</summary>
-    public bool RunsSteps(Key key) =>
-        parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
+    /// <summary>
+    /// True if a job writes a string as a single request would. It does not count on the smaller side of a partition, and does not delete
+    /// on a full disk.
+    /// </summary>
+    public bool WritesAlike(Key key) =>
+        parts.Store.Writable == Storage.StoreWrite.Done
+        && parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
         && topology.Policies.For(key) != ConflictPolicy.Counters;
 
     private Reply.Error? Problem() =>

@@ -70,9 +70,9 @@ internal sealed partial class Keyspace : IKeys
             content.Type > KeyType.String ? new Value(default, null, content.ExpiresAt) : content.String,
             now
         );
+        HasStepped |= content.Type == KeyType.String && this[key].Changes == 0;
         if (result!.IsChanged)
         {
-            HasStepped |= content.Type == KeyType.String && this[key].Changes == 0;
             Set(
                 key,
                 after is null || content.Type == KeyType.String

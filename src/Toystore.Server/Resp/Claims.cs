@@ -25,6 +25,9 @@ internal sealed class Claims
         WrittenInQueue = 8,
     }
 
+    /// <summary>True if a request in progress may begin later, on another thread, and look at the session then.</summary>
+    public bool HasPostponed { get; private set; }
+
     /// <summary>True if a request has to wait until earlier ones have ended.</summary>
     public bool Clashes(Command command, Words request)
     {
@@ -51,12 +54,19 @@ internal sealed class Claims
         return false;
     }
 
+    /// <summary>Says what a request has to wait for, given both forms of its command.</summary>
+    public Wait WaitOf(Command command, Command queued, Words request) =>
+        !Clashes(command, request) ? Wait.None
+        : Clashes(queued, request) ? Wait.InAnyForm
+        : Wait.OutsideQueue;
+
     /// <summary>
     /// Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.
     /// </summary>
     public void Add(Command command, Words request, bool isPostponed = false)
     {
         _hasWrites |= command.Writes;
+        HasPostponed |= isPostponed;
         var use =
             !isPostponed && IsInQueue(command, request) ? (command.Writes ? Use.WrittenInQueue : Use.ReadInQueue)
             : command.Writes ? Use.Written
@@ -74,7 +84,7 @@ internal sealed class Claims
     public void Clear()
     {
         _uses.Clear();
-        _hasWrites = false;
+        (_hasWrites, HasPostponed) = (false, false);
     }
 
     // A request with keys in several slots takes several steps, between which others could pass it.
@@ -96,4 +106,17 @@ internal sealed class Claims
 
         return true;
     }
+}
+
+/// <summary>The cases in which a request has to wait for earlier ones of its connection.</summary>
+internal enum Wait
+{
+    /// <summary>In no case.</summary>
+    None,
+
+    /// <summary>Unless it joins the queue of its slot, in which they are already, as with <c>EXPIRE</c> after <c>HSET</c>.</summary>
+    OutsideQueue,
+
+    /// <summary>In every case.</summary>
+    InAnyForm,
 }

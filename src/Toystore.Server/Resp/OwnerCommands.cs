@@ -47,7 +47,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
                 RunAsync = (session, request) => anywhere(session.Keys, request),
                 IsQueued = false,
                 Queued = queued,
-                SuitsQueue = store.IsWrite ? (session, request, waits) => SuitsQueue(session, store, request, waits) : null,
+                SuitsQueue = (session, request, wait) => session.ReadsWatched(store, request) || SuitsQueue(session, store, request, wait),
             };
         }
 
@@ -79,20 +79,33 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         }
     }
 
-    // EXPIRE and DEL of a collection would otherwise find out only from its owners that they belong in the queue.
-    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, bool waits)
+    // The queue knows only the cluster's quorums. EXPIRE and DEL of a collection end there anyway, once its owners have said what it is.
+    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, Wait wait)
     {
-        if (waits)
+        if (session is not { R: null, W: null })
+        {
+            return false;
+        }
+
+        if (!store.IsWrite)
+        {
+            return wait == Wait.OutsideQueue;
+        }
+
+        if (wait == Wait.InAnyForm)
         {
             session.QueuesSteps = true;
         }
 
-        return session is { R: null, W: null }
-            && store.KeyFirst == 1
+        return store.KeyFirst == 1
             && (store.KeyLast == 1 || request.Count == 2)
             && request.TryKey(1, out var key)
             && node?.CommandsFor(writes: true, out _) is { } commands
-            && (commands.HoldsCollection(key) || (session.QueuesSteps && store.IsStep(request) && commands.RunsSteps(key)));
+            && (
+                wait == Wait.OutsideQueue || (session.QueuesSteps && store.IsStep(request))
+                    ? commands.WritesAlike(key)
+                    : commands.HoldsCollection(key)
+            );
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)

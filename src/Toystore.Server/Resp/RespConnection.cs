@@ -169,7 +169,7 @@ internal sealed partial class RespConnection(
 
         var (command, problem) = Find(request);
         var waits = false; // true if the request runs only when its reply is next
-        var isAlone = command is { IsAlone: true } && !TransactionCommands.JoinsQueue(command, session, request);
+        var isAlone = command is { IsAlone: true } && (_claims.HasPostponed || !TransactionCommands.JoinsQueue(command, session, request));
         var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
         if (command is not null)
         {
@@ -292,7 +292,11 @@ internal sealed partial class RespConnection(
     private async ValueTask<bool> EndPlainBeforeAsync(RespRequest request)
     {
         var hasEnded = await EndPlainAsync();
-        return batches is not null && _plain.CommandOf(request) is { } command && _claims.Clashes(command, request)
+        return
+            batches is not null
+            && session.Transaction is null
+            && _plain.CommandOf(request) is { } command
+            && _claims.Clashes(command, request)
             ? await RestAsync(isAlone: false)
             : hasEnded;
     }
@@ -362,19 +366,10 @@ internal sealed partial class RespConnection(
         return (
             command is null ? null
             : Waits(command, request) ? command.Waiting
-            : command.Queued is { } queued && JoinsQueue(command, queued, request) ? queued
+            : command.Queued is { } queued && command.SuitsQueue!(session, request, _claims.WaitOf(command, queued, request)) ? queued
             : command,
             problem
         );
-    }
-
-    // The queue of its slot spares a request the wait for those that are in it already, as with EXPIRE after HSET.
-    private bool JoinsQueue(Command command, Command queued, RespRequest request)
-    {
-        var waits = _claims.Clashes(command, request);
-        return (waits && !_claims.Clashes(queued, request))
-            || session.ReadsWatched(command.Store!, request)
-            || command.SuitsQueue?.Invoke(session, request, waits) == true;
     }
 
     // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.

@@ -38,6 +38,7 @@ public sealed class SidesTests
             Assert.Equal("2", await cluster.AskAsync(owners[0], "incr {t}"));
             await cluster.PassAsync(6_000);
             Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[2], "expire {t} 9000"));
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[2], "persist {t}"));
             Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(owners[2], "sadd {t}set x", "expire {t} 9000"));
             Assert.Equal("[OK 1]", await cluster.ExecAsync(owners[2], "set {t}new x", "expire {t}new 9000"));
             cluster.Heal();

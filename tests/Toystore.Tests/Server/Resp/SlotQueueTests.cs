@@ -61,9 +61,27 @@ public sealed class SlotQueueTests : IAsyncLifetime
         await using var client = _server.Connect();
         await MeetAsync(client, client);
         Assert.Equal("+OK", await client.AskAsync($"TOY.CONSISTENCY {quorums}"));
-        await SendWhileHeldAsync(client, Increments(key), key);
-        Assert.Equal(Counts(), await RepliesAsync(client, Steps));
-        Assert.Equal(Steps, WritesOf(key));
+        await SendWhileHeldAsync(client, $"MULTI; SET {key} 0; EXEC; {Increments(key)}", key);
+        Assert.Equal($"+OK; +QUEUED; [+OK]; {Counts()}", await RepliesAsync(client, 3 + Steps));
+        Assert.Equal(1 + Steps, WritesOf(key));
+    }
+
+    // The store of this door has no keys, so only the queue finds any.
+    [Theory]
+    [InlineData(StoreWrite.Done, "0")]
+    [InlineData(StoreWrite.Full, "$-1")]
+    public async Task Steps_stay_outside_while_the_disk_is_full(StoreWrite writable, string reply)
+    {
+        var strings = new MemoryToystore();
+        await using var client = new RespServer(store: strings, node: _node, time: TimeProvider.System).Connect();
+        using (strings.HoldNext())
+        {
+            await client.SendAsync(Lines("INCR met; INCR met"));
+        }
+
+        await RepliesAsync(client, 2);
+        _store.Writable = writable;
+        Assert.Equal(reply, await client.AskAsync("GETDEL started"));
     }
 
     // The store of this door has no keys, so only the queue finds any.
@@ -81,8 +99,8 @@ public sealed class SlotQueueTests : IAsyncLifetime
     public async Task Transactions_are_under_way_together_with_other_requests()
     {
         await using var client = _server.Connect();
-        await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; INCR b; EXEC; SET last 1", "last");
-        Assert.Equal("+OK; +OK; +QUEUED; +QUEUED; [:1 :0]; +OK; +QUEUED; [:2]; +OK", await RepliesAsync(client, 9));
+        await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; GET b; EXEC; SET last 1", "last");
+        Assert.Equal("+OK; +OK; +QUEUED; +QUEUED; [:1 :0]; +OK; +QUEUED; [1]; +OK", await RepliesAsync(client, 9));
     }
 
     [Theory]
