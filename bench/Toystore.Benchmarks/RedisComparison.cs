@@ -78,7 +78,8 @@ internal static class RedisComparison
         );
     }
 
-    private static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
+    /// <summary>Runs a load on all contenders in turn, and returns a line with the first against the others.</summary>
+    public static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
     {
         var found = contenders.Select(static _ => new List<(double Rate, double Microseconds)>()).ToList();
         for (var round = 0; round < rounds; round++)

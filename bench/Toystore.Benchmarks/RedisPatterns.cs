@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using StackExchange.Redis;
+
+namespace Toystore.Benchmarks;
+
+/// <summary>What libraries send for their callers over one connection, at three nodes and at one <c>redis-server</c> in turn.</summary>
+internal static class RedisPatterns
+{
+    private const int FirstPort = 20_700;
+    private const int Callers = 50;
+    private const int Keys = 1000;
+    private const string Enqueue = "local id = redis.call('incr', KEYS[1]) return redis.call('hset', KEYS[1] .. id, 'data', ARGV[1])";
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private static readonly RedisLoad[] Loads =
+    [
+        Of("INCR of one key", 20_000, static (database, _) => database.StringIncrementAsync("hot")),
+        Of("INCR, EXPIRE", 5000, static (database, key) =>
+            Task.WhenAll(database.StringIncrementAsync($"n{key}"), database.KeyExpireAsync($"n{key}", Hour))
+        ),
+        Of("MULTI, HINCRBY, EXPIRE, EXEC", 5000, static (database, key) =>
+        {
+            var transaction = database.CreateTransaction();
+            _ = transaction.HashIncrementAsync($"h{key}", "count");
+            _ = transaction.KeyExpireAsync($"h{key}", Hour);
+            return transaction.ExecuteAsync();
+        }),
+        Of("a script with an unnamed key", 5000, static (database, key) => database.ScriptEvaluateAsync(Enqueue, ["{jobs}"], [key])),
+        Of("LockTake, LockRelease", 1000, static async (database, key) =>
+        {
+            await database.LockTakeAsync($"lock{key}", "mine", Hour);
+            await database.LockReleaseAsync($"lock{key}", "mine");
+        }),
+    ];
+
+    public static async Task<int> RunAsync(TextWriter output, int rounds)
+    {
+        await using var cluster = new BenchCluster(3, FirstPort, "os");
+        await cluster.StartAsync();
+        await using var rivals = new RedisRivals(FirstPort - 10, "no", false);
+        await rivals.StartAsync(output);
+        Contender[] contenders = [new("Toystore", cluster.RedisPortOf(1), () => cluster.Processor), .. rivals.Contenders];
+        foreach (var load in Loads)
+        {
+            _ = await RedisComparison.CompareAsync(rounds, load, contenders, Keys); // compiles their code
+            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+        }
+
+        return 0;
+    }
+
+    private static RedisLoad Of(string name, int calls, Func<IDatabase, int, Task> call) => new(name, calls, async (port, keys) =>
+        {
+            using var connection = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},$CLUSTER=");
+            var (database, began) = (connection.GetDatabase(), Stopwatch.GetTimestamp());
+            await Parallel.ForAsync(0, calls, new ParallelOptions { MaxDegreeOfParallelism = Callers }, async (number, _) =>
+                await call(database, number % keys)
+            );
+            return calls / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        });
+}
