@@ -145,8 +145,9 @@ public sealed class SlotQueueTests : IAsyncLifetime
         await listener.AskAsync("SUBSCRIBE news");
         _store.HoldWrites();
         await client.SendAsync(Lines("SET k 1; MULTI; PUBLISH news 1; EXEC; MULTI; PUBLISH news 2; EXEC; PUBLISH news 3"));
-        Assert.StartsWith("[pong", await listener.AskAsync("PING"), StringComparison.Ordinal);
+        var first = await listener.AskAsync("PING");
         _store.ReleaseWrites();
+        Assert.StartsWith("[pong", first, StringComparison.Ordinal);
         Assert.Equal("[message news 1]; [message news 2]; [message news 3]", await RepliesAsync(listener, 3));
     }
 
@@ -188,7 +189,13 @@ public sealed class SlotQueueTests : IAsyncLifetime
         _store.WhenAsked = batch => _ = Has(batch, until) && asked.TrySetResult();
         _store.HoldWrites();
         await client.SendAsync(Lines(requests));
-        await asked.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
-        _store.ReleaseWrites();
+        try
+        {
+            await asked.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        }
+        finally
+        {
+            _store.ReleaseWrites(); // or the client cannot be disposed of
+        }
     }
 }
