@@ -94,8 +94,8 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     public bool HoldsCollection(Key key) => parts.Replica.HasHead(key);
 
     /// <summary>
-    /// True if a job writes a string as a single request would. It does not count on the smaller side of a partition, and does not delete
-    /// on a full disk.
+    /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition,
+    /// or deletes on a full disk.
     /// </summary>
     public bool WritesAlike(Key key) =>
         parts.Store.Writable == Storage.StoreWrite.Done

@@ -11,6 +11,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class HandoverTests
 {
     private const int Keys = 15;
+    private const int SyncMicroseconds = 8_000; // so that some writes are always under way
 
     [Fact]
     public void No_plain_write_fails() =>
@@ -20,22 +21,18 @@ public sealed class HandoverTests
 
     // Null is no failure: the Redis door writes such a key by itself.
     [Fact]
-    public void No_write_of_a_batch_fails_and_those_that_the_node_refuses_are_left_undone()
-    {
-        var answers = Run(
-            static async (node, key) =>
-            {
-                var batch = node.BatchAfter(null);
-                var count = Enumerable.Range(0, 8).Count(number => batch.TryWrite($"lww:{key}:{number}", new byte[1]));
-                await batch.EndAsync();
-                return Enumerable.Range(0, count).Select(batch.OutcomeOf).ToList();
-            }
-        );
+    public void No_write_of_a_batch_fails_and_those_that_the_node_refuses_are_left_undone() =>
         Assert.Equal(
             [null, nameof(WriteOutcome.Done)],
-            answers.SelectMany(static answer => answer.Result).Select(static outcome => outcome?.GetType().Name).Distinct().Order()
+            RunBatches(SyncMicroseconds).Select(static outcome => outcome?.GetType().Name).Distinct().Order()
         );
-    }
+
+    // Only then do batches outlast the node's farewell, unless it waits for them. Some writes time out on such disks in any case.
+    [Fact]
+    public void No_batch_is_cut_off_where_the_disks_are_slow() =>
+        Assert.DoesNotContain(RunBatches(syncMicroseconds: 50_000), static outcome =>
+            outcome is WriteOutcome.Unknown { Detail: var detail } && detail.Contains("connection broke", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void No_increment_of_a_string_fails_and_no_number_is_given_out_twice() =>
@@ -65,7 +62,23 @@ public sealed class HandoverTests
             )
         );
 
-    private static List<(string Key, T Result)> Run<T>(Func<NodeEngine, string, ValueTask<T>> write)
+    private static IEnumerable<WriteOutcome?> RunBatches(int syncMicroseconds) =>
+        Run(
+                static async (node, key) =>
+                {
+                    var batch = node.BatchAfter(null);
+                    var count = Enumerable.Range(0, 8).Count(number => batch.TryWrite($"lww:{key}:{number}", new byte[1]));
+                    await batch.EndAsync();
+                    return Enumerable.Range(0, count).Select(batch.OutcomeOf).ToList();
+                },
+                syncMicroseconds
+            )
+            .SelectMany(static answer => answer.Result);
+
+    private static List<(string Key, T Result)> Run<T>(
+        Func<NodeEngine, string, ValueTask<T>> write,
+        int syncMicroseconds = SyncMicroseconds
+    )
     {
         var world = new World(1, new Shape { Members = 5 });
         var (answers, hasStopped) = (new List<(string, T)>(), false);
@@ -75,7 +88,7 @@ public sealed class HandoverTests
             await world.Loop.PassAsync(TimeSpan.FromSeconds(5));
             foreach (var node in world.Nodes)
             {
-                node.Conditions.Sync = Latency.Microseconds(8_000); // so that some writes are always under way
+                node.Conditions.Sync = Latency.Microseconds(syncMicroseconds);
             }
 
             var clients = Enumerable.Range(0, 40).Select(KeepWritingAsync).ToList();
