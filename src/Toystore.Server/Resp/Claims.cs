@@ -111,12 +111,12 @@ internal sealed class Claims
 /// <summary>The cases in which a request has to wait for earlier ones of its connection.</summary>
 internal enum Wait
 {
-    /// <summary>In no case.</summary>
+    /// <summary>The request need not wait.</summary>
     None,
 
-    /// <summary>Unless it joins the queue of its slot, in which they are already, as with <c>EXPIRE</c> after <c>HSET</c>.</summary>
+    /// <summary>The request waits unless it joins them in the queue of its slot, as <c>EXPIRE</c> after <c>HSET</c> can.</summary>
     OutsideQueue,
 
-    /// <summary>In every case.</summary>
+    /// <summary>The request waits in either form.</summary>
     InAnyForm,
 }

@@ -16,7 +16,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         "ERR Collections, transactions and scripts need a member of the cluster in this process: AddToystore"
     );
 
-    /// <summary>The keys of the steps that are under way outside the queues, for any connection (<see cref="RespSession.QueuesSteps"/>).</summary>
+    /// <summary>The keys of all steps that are under way outside the queues (<see cref="RespSession.QueuesSteps"/>).</summary>
     public ConcurrentDictionary<Key, bool> Stepping { get; } = new();
 
     /// <summary>The commands that clients may send.</summary>

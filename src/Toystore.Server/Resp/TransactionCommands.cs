@@ -40,8 +40,8 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         ];
 
     /// <summary>
-    /// True for a <c>WATCH</c> or an <c>EXEC</c> that need not be alone (<see cref="Command.IsAlone"/>): it is done with the session when it
-    /// has joined the queue of its slot. StackExchange.Redis would otherwise hold up all callers of a process for each transaction.
+    /// True for a <c>WATCH</c> or an <c>EXEC</c> that need not be alone (<see cref="Command.IsAlone"/>): it is done with the session
+    /// once it is in the queue of its slot. Each transaction would otherwise hold up all callers that share a connection.
     /// </summary>
     public static bool JoinsQueue(Command command, RespSession session, RespRequest request) =>
         command.Name switch

@@ -8,7 +8,7 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Steps and transactions that join the queue of their slot, at a node with the only copy of all keys and a disk that waits.</summary>
+/// <summary>Steps and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
 public sealed class SlotQueueTests : IAsyncLifetime
 {
     private const int Steps = 20;
