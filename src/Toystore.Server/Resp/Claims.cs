@@ -54,11 +54,8 @@ internal sealed class Claims
         return false;
     }
 
-    /// <summary>Says what a request has to wait for, given both forms of its command.</summary>
-    public Wait WaitOf(Command command, Command queued, Words request) =>
-        !Clashes(command, request) ? Wait.None
-        : Clashes(queued, request) ? Wait.InAnyForm
-        : Wait.OutsideQueue;
+    /// <summary>True if the queued form of a command spares a request its wait, as for <c>EXPIRE</c> after <c>HSET</c>.</summary>
+    public bool IsSparedBy(Command queued, Command command, Words request) => Clashes(command, request) && !Clashes(queued, request);
 
     /// <summary>
     /// Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.
@@ -106,17 +103,4 @@ internal sealed class Claims
 
         return true;
     }
-}
-
-/// <summary>The cases in which a request has to wait for earlier ones of its connection.</summary>
-internal enum Wait
-{
-    /// <summary>The request need not wait.</summary>
-    None,
-
-    /// <summary>The request waits unless it joins them in the queue of its slot, as <c>EXPIRE</c> after <c>HSET</c> can.</summary>
-    OutsideQueue,
-
-    /// <summary>The request waits in either form.</summary>
-    InAnyForm,
 }

@@ -47,7 +47,8 @@ internal sealed class OwnerCommands(ToystoreNode? node)
                 RunAsync = (session, request) => anywhere(session.Keys, request),
                 IsQueued = false,
                 Queued = queued,
-                SuitsQueue = (session, request, wait) => session.ReadsWatched(store, request) || SuitsQueue(session, store, request, wait),
+                SuitsQueue = (session, request, sparesWait) =>
+                    session.ReadsWatched(store, request) || SuitsQueue(session, store, request, sparesWait),
             };
         }
 
@@ -80,7 +81,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     }
 
     // The queue knows only the cluster's quorums. EXPIRE and DEL of a collection end there anyway, once its owners have said what it is.
-    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, Wait wait)
+    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, bool sparesWait)
     {
         if (session is not { R: null, W: null })
         {
@@ -89,23 +90,14 @@ internal sealed class OwnerCommands(ToystoreNode? node)
 
         if (!store.IsWrite)
         {
-            return wait == Wait.OutsideQueue;
-        }
-
-        if (wait == Wait.InAnyForm)
-        {
-            session.QueuesSteps = true;
+            return sparesWait;
         }
 
         return store.KeyFirst == 1
             && (store.KeyLast == 1 || request.Count == 2)
             && request.TryKey(1, out var key)
             && node?.CommandsFor(writes: true, out _) is { } commands
-            && (
-                wait == Wait.OutsideQueue || (session.QueuesSteps && store.IsStep(request))
-                    ? commands.WritesAlike(key)
-                    : commands.HoldsCollection(key)
-            );
+            && (sparesWait || (session.QueuesSteps && store.IsStep(request)) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)

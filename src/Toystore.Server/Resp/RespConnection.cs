@@ -175,6 +175,11 @@ internal sealed partial class RespConnection(
         {
             if (isAlone || _claims.Clashes(command, request) || transaction?.Clashes(_claims) == true)
             {
+                if (command is { Writes: true, Queued: not null })
+                {
+                    session.QueuesSteps = true;
+                }
+
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
                 if (_isCut)
                 {
@@ -366,7 +371,7 @@ internal sealed partial class RespConnection(
         return (
             command is null ? null
             : Waits(command, request) ? command.Waiting
-            : command.Queued is { } queued && command.SuitsQueue!(session, request, _claims.WaitOf(command, queued, request)) ? queued
+            : command.Queued is { } queued && command.SuitsQueue!(session, request, _claims.IsSparedBy(queued, command, request)) ? queued
             : command,
             problem
         );
