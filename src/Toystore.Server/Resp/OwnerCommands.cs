@@ -93,11 +93,13 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             return sparesWait;
         }
 
-        return store.KeyFirst == 1
+        var isStep = store.IsStep(request);
+        return (!isStep || sparesWait || session.QueuesSteps)
+            && store.KeyFirst == 1
             && (store.KeyLast == 1 || request.Count == 2)
             && request.TryKey(1, out var key)
             && node?.CommandsFor(writes: true, out _) is { } commands
-            && (sparesWait || (session.QueuesSteps && store.IsStep(request)) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
+            && (isStep || sparesWait ? commands.WritesAlike(key) : commands.HoldsCollection(key));
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)
