@@ -1,5 +1,7 @@
 using Toystore.Core.Access;
+using Toystore.Node.Collections;
 using Toystore.Node.Commands;
+using Toystore.Node.Sockets;
 using Toystore.Server.Access;
 using Toystore.Tests.Server.Resp;
 
@@ -210,6 +212,25 @@ public sealed class RedisRightsTests
         await client.AskAsync("EVAL \"return {err=[[ERR The user executing the script can't fly]]}\" 0");
         Assert.Equal(["u script get refused secret", "u script del refused", "u script sort refused"], (await server.AuditAsync())[2..]);
         Assert.Contains("reason key context lua object secret username u", await client.AskAsync("ACL LOG"), StringComparison.Ordinal);
+    }
+
+    // The first script misses a key, so the round tries the later ones out before it runs the first again.
+    [Fact]
+    public async Task Scripts_that_are_tried_out_together_keep_their_own_rights_and_refusals()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", "+@all ~{t}mine*");
+        using var loop = new SocketLoop(new ManualTime());
+        var commands = server.Node.CommandsFor(writes: true, out _)!;
+        var script = Words.Of("eval", "redis.call('get', '{t}mine1') return redis.call('incr', '{t}secret')", 1, "{t}mine").Kept();
+        var begun = new TaskCompletionSource<Task<Reply>[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        loop.Run(() =>
+            begun.SetResult([commands.RunAsync(new Job([script]) { User = "u" }).AsTask(), commands.RunAsync(new Job([script])).AsTask()])
+        );
+        var replies = await Task.WhenAll(await begun.Task);
+        Assert.Contains("can't access", Assert.IsType<Reply.Error>(replies[0]).Text, StringComparison.Ordinal);
+        Assert.Equal(Reply.One, replies[1]);
+        Assert.Single(await server.AuditAsync(), "u script incr refused {t}secret");
     }
 
     [Fact]
