@@ -5,6 +5,7 @@ using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
@@ -60,6 +61,11 @@ internal sealed class OperatorParts
 
     public IClusterInspection Inspection { get; }
 
+    private string? WhyNoWrites =>
+        _healing.Introductions.IsInDoubt ? Router.InDoubt
+        : _copies.Marks.TakesNew ? null
+        : "The node has just started, and takes no write before it has heard from another member.";
+
     /// <summary>Returns the status of this node.</summary>
     public NodeStatus Status()
     {
@@ -81,7 +87,7 @@ internal sealed class OperatorParts
             state.BytesUsed,
             state.BytesFree,
             _basis.Limits.Durability == WriteDurability.Fsync ? "fsync" : "os",
-            state.Problem ?? _healing.Mender.Problem
+            state.Problem ?? _healing.Mender.Problem ?? WhyNoWrites
         )
         {
             Level = ClusterLevel.Newest,

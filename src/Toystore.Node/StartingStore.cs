@@ -110,7 +110,7 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         CancellationToken cancellationToken
     )
     {
-        var (began, isEarly) = (time.GetTimestamp(), !node.Settled.IsCompleted);
+        var (began, isEarly) = (time.GetTimestamp(), node.IsStarting);
         var left = await WaitAsync(limit, cancellationToken);
         while (true)
         {

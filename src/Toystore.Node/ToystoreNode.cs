@@ -25,7 +25,7 @@ namespace Toystore.Node;
 /// it; it starts before all other services of the host, and stops after them. While it does not run, reads, writes and listings are
 /// unavailable, and questions about the cluster throw <see cref="InvalidOperationException"/>.
 /// </summary>
-public sealed class ToystoreNode
+public sealed partial class ToystoreNode
     : IHostedService,
         IToystore,
         IClusterView,
@@ -131,23 +131,11 @@ public sealed class ToystoreNode
     /// </summary>
     internal Task Settled => _settled.Task;
 
+    /// <summary>True until this node accepts writes for the first time. A slow disk or a silent member can delay that after its start.</summary>
+    internal bool IsStarting => !Settled.IsCompleted || _node?.Engine is { Marks.TakesNew: false };
+
     private NodeLifetime Node =>
         _node ?? throw new InvalidOperationException("The Toystore node is not running: it starts and stops with the host.");
-
-    private IClusterView View =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.View
-            : new WaitingView(Node, Problem ?? "The node is starting.");
-
-    private IClusterInspection Inspection =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.Inspection
-            : new WaitingView(Node, Problem ?? "The node is starting.");
-
-    private IClusterKeys Keys =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine.Keys: { } keys }
-            ? keys
-            : new WaitingView(Node, Problem ?? "The node is starting.");
 
     /// <summary>The users that this node's doors judge by, and its audit log.</summary>
     internal NodeAccess Access { get; }
@@ -428,95 +416,4 @@ public sealed class ToystoreNode
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
     ) => Writes.RemoveElementsAsync(key, names, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) => View.StatusAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) => View.RingAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<RepairReport> RepairAsync(int? slot = null, CancellationToken cancellationToken = default) =>
-        View.RepairAsync(slot, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<RepairReport> RepairNowAsync(int? slot = null, CancellationToken cancellationToken = default) =>
-        View.RepairNowAsync(slot, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<HintsReport> HintsAsync(CancellationToken cancellationToken = default) => View.HintsAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<KeyPlacement> PlacementAsync(Key key, CancellationToken cancellationToken = default) =>
-        View.PlacementAsync(key, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<HistoryReport> HistoryAsync(TimeSpan last, CancellationToken cancellationToken = default) =>
-        Inspection.HistoryAsync(last, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<CopiesReport> CopiesAsync(Key key, CancellationToken cancellationToken = default) =>
-        Inspection.CopiesAsync(key, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<TopologyReport> TopologyAsync(CancellationToken cancellationToken = default) =>
-        Node.ClusterTopology.TopologyAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<TopologyHistory> TopologyHistoryAsync(CancellationToken cancellationToken = default) =>
-        Node.ClusterTopology.TopologyHistoryAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<ForceReport> ForceTopologyAsync(ForceOrder order, CancellationToken cancellationToken = default) =>
-        Node.ClusterTopology.ForceTopologyAsync(order, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<ChangeReport> ChangeAsync(ChangeOrder order, CancellationToken cancellationToken = default) =>
-        Node.Changes.ChangeAsync(order, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<MovesReport> MovesAsync(CancellationToken cancellationToken = default) => Node.Changes.MovesAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<KeysReport> KeysAsync(CancellationToken cancellationToken = default) => Keys.KeysAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<KeysReport> ChangeKeysAsync(KeyChange change, CancellationToken cancellationToken = default) =>
-        Keys.ChangeKeysAsync(change, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<UsersReport> UsersAsync(CancellationToken cancellationToken = default) => Users.UsersAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<UserChangeReport> ChangeUsersAsync(UserOrder order, CancellationToken cancellationToken = default) =>
-        Users.ChangeUsersAsync(order, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<RightReport> MayAsync(string user, string right, string? key = null, CancellationToken cancellationToken = default) =>
-        Users.MayAsync(user, right, key, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<AuditReport> AuditAsync(AuditQuery query, CancellationToken cancellationToken = default) =>
-        Users.AuditAsync(query, cancellationToken);
-
-    /// <inheritdoc/>
-    public ValueTask<DrainReport> DrainReportAsync(CancellationToken cancellationToken = default) =>
-        new(new DrainReport(Node.Self.ToString(), _isDraining, Node.Engine?.Underway ?? 0, Node.Engine?.Requests ?? 0));
-
-    /// <inheritdoc/>
-    public ValueTask<DrainReport> DrainAsync(CancellationToken cancellationToken = default) => SetDraining(true);
-
-    /// <inheritdoc/>
-    public ValueTask<DrainReport> ResumeAsync(CancellationToken cancellationToken = default) => SetDraining(false);
-
-    private ValueTask<DrainReport> SetDraining(bool isDraining)
-    {
-        if (_isDraining != isDraining)
-        {
-            _isDraining = isDraining;
-            Log.Drains(_logger, Node.Self, isDraining ? "asks its clients to go elsewhere" : "is ready for clients again");
-        }
-
-        return DrainReportAsync();
-    }
 }

@@ -2,7 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Toystore.Node;
+using Toystore.Storage;
 using Toystore.Tests.Client;
+using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node;
 
@@ -48,6 +51,62 @@ public sealed class HostedStoreTests
         Assert.IsType<WriteOutcome.Done>(outcome);
         await second.StopAsync(Cancel);
         await first.StopAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_up_and_takes_no_writes_yet_is_not_healthy_and_a_write_waits_for_it()
+    {
+        string[] members = [BrokenNode.Nobody().Authority, BrokenNode.Nobody().Authority];
+        var mark = StoreKey.System("healing/mark");
+        var disk = new FaultyStore(new MemoryStore())
+        {
+            Rule = batch => batch.Changes.ToArray().Any(change => change.Key == mark) ? StoreWrite.Overloaded : StoreWrite.Done,
+        };
+        using var slow = Host(members, 1, services =>
+            services.Configure<ToystoreOptions>(options => options.OpenStore = _ => Task.FromResult<IStore>(disk))
+        );
+        using var other = Host(members, 2);
+        await Task.WhenAll(slow.StartAsync(Cancel), other.StartAsync(Cancel));
+        await slow.Services.GetRequiredService<ToystoreNode>().Settled.WaitAsync(Long, Cancel);
+
+        var view = slow.Services.GetRequiredService<IClusterView>();
+        Assert.Contains("has just started", (await view.StatusAsync(Cancel)).Members[0].Problem, StringComparison.Ordinal);
+        var options = new WriteOptions { W = 1, Timeout = Long };
+        var write = slow.Services.GetRequiredService<IToystore>().PutAsync("k", new Value("v"u8.ToArray()), options, Cancel).AsTask();
+        Assert.False(write.IsCompleted);
+
+        disk.Rule = static _ => StoreWrite.Done;
+        Assert.IsType<WriteOutcome.Done>(await write);
+        Assert.Null((await view.StatusAsync(Cancel)).Members[0].Problem);
+        await other.StopAsync(Cancel);
+        await slow.StopAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task A_caller_that_blocks_after_an_answer_of_another_member_holds_up_no_later_answer()
+    {
+        string[] members = [BrokenNode.Nobody().Authority, BrokenNode.Nobody().Authority];
+        using var first = Host(members, 1);
+        using var second = Host(members, 2);
+        await Task.WhenAll(first.StartAsync(Cancel), second.StartAsync(Cancel));
+        var (view, store) = (first.Services.GetRequiredService<IClusterView>(), first.Services.GetRequiredService<IToystore>());
+        var inspection = first.Services.GetRequiredService<IClusterInspection>();
+        await RedisServer.UntilAsync("both are up", async () => (await view.StatusAsync(Cancel)).Healthy);
+        var ofBoth = new ReadOptions { R = 2, Timeout = TimeSpan.FromSeconds(20) };
+
+        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(store.GetAsync("k", ofBoth, Cancel)));
+        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(view.StatusAsync(Cancel)));
+        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(inspection.CopiesAsync("k", Cancel)));
+        await second.StopAsync(Cancel);
+        await first.StopAsync(Cancel);
+
+        async Task<ReadOutcome> ReadBlockingAfterAsync<T>(ValueTask<T> call)
+        {
+            await call;
+            var read = store.GetAsync("k", ofBoth, Cancel).AsTask().GetAwaiter().GetResult();
+            await Task.Yield(); // a failed assertion disposes of the hosts, which would hang on the thread of a connection
+            return read;
+        }
     }
 
     [Fact]
