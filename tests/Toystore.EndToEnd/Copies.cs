@@ -24,16 +24,14 @@ internal static class Copies
             {
                 var (key, value) = ($"before/{i}", $"{i}:{new string('x', i % longest)}");
                 history.Begin(key, value, []);
-                var written = Assert.IsType<WriteOutcome.Done>(
+                var written = Expect.Done(
                     await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value)), cancellationToken: cancellationToken)
                 );
                 history.Acknowledge(key, value);
                 if (i % DeletedOfThem == 0)
                 {
                     history.BeginDelete(key, $"delete {i}", [value]);
-                    Assert.IsType<WriteOutcome.Done>(
-                        await client.DeleteAsync(key, new WriteOptions { Context = written.Context }, cancellationToken)
-                    );
+                    Expect.Done(await client.DeleteAsync(key, new WriteOptions { Context = written.Context }, cancellationToken));
                     history.Acknowledge(key, $"delete {i}");
                 }
             }

@@ -97,7 +97,7 @@ internal sealed class ElementContract(IToystore store, Key key)
 
     private async Task A_key_has_one_type_until_it_is_replaced()
     {
-        Assert.IsType<WriteOutcome.Done>(await store.PutAsync(key, new Value(Bytes("v"))));
+        Expect.Done(await store.PutAsync(key, new Value(Bytes("v"))));
         Assert.True(await store.GetElementsAsync(key) is ElementReadOutcome.Invalid { IsWrongType: true });
         Assert.True(
             await store.AddElementsAsync(key, CollectionType.Set, [Member("m")]) is ElementWriteOutcome.Invalid { IsWrongType: true }
@@ -110,7 +110,7 @@ internal sealed class ElementContract(IToystore store, Key key)
         Assert.True(await store.GetAsync(key) is ReadOutcome.Invalid { IsCollection: true });
         Assert.True(await store.UpdateAsync(key, new Update.Add(1)) is WriteOutcome.Invalid { IsCollection: true });
         Assert.Equal([key], Assert.IsType<ListOutcome.Page>(await store.ListAsync(new() { Prefix = key.Memory })).Keys);
-        Assert.IsType<WriteOutcome.Done>(await store.DeleteAsync(key));
+        Expect.Done(await store.DeleteAsync(key));
         Assert.IsType<ElementReadOutcome.NotFound>(await store.GetElementsAsync(key));
         Assert.Equal(1, await AddAsync(CollectionType.Set, Member("m")));
     }

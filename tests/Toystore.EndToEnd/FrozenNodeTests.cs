@@ -22,7 +22,7 @@ public sealed class FrozenNodeTests : RealProcessTests
         using var clients = new Clients(frozen.Connect(), other.Connect(), third.Connect());
         for (var i = 0; i < Keys; i++)
         {
-            Assert.IsType<WriteOutcome.Done>(
+            Expect.Done(
                 await clients.Third.PutAsync(Name(i), Text("first"), LastWrite with { Timeout = TimeSpan.FromSeconds(60) }, Cancel)
             );
         }
@@ -40,7 +40,7 @@ public sealed class FrozenNodeTests : RealProcessTests
         await Task.WhenAll(unheard);
         for (var i = 0; i < Keys; i++)
         {
-            Assert.IsType<WriteOutcome.Done>(
+            Expect.Done(
                 await clients.Third.PutAsync(Name(i), Text("newer"), LastWrite with { Timeout = TimeSpan.FromSeconds(60) }, Cancel)
             );
         }
@@ -57,9 +57,7 @@ public sealed class FrozenNodeTests : RealProcessTests
             Assert.Equal("newer", System.Text.Encoding.UTF8.GetString(read.Values[^1].Bytes.Span));
         }
 
-        Assert.IsType<WriteOutcome.Done>(
-            await clients.Frozen.PutAsync(Name(0), Text("last"), LastWrite with { Timeout = TimeSpan.FromSeconds(60) }, Cancel)
-        );
+        Expect.Done(await clients.Frozen.PutAsync(Name(0), Text("last"), LastWrite with { Timeout = TimeSpan.FromSeconds(60) }, Cancel));
     }
 
     private static async Task GiveUpAsync(Toystore.Client.ToystoreHttpClient client, Key key)

@@ -25,6 +25,7 @@ public sealed class HostingTests : RealProcessTests
                     options.ClusterId = cluster;
                     options.NodeId = $"n{i + 1}";
                     options.DataDirectory = Path.Combine(Root, options.NodeId);
+                    options.Timeout = TimeSpan.FromSeconds(60); // a busy process must not be taken for one that has stood still
                     for (var member = 0; member < 3; member++)
                     {
                         options.Members.Add(new MemberOptions { Id = $"n{member + 1}", Peer = $"127.0.0.1:{ports[member]}" });
@@ -41,21 +42,13 @@ public sealed class HostingTests : RealProcessTests
             await Patience.UntilAsync("all hosts have met", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
         }
 
-        var written = Assert.IsType<WriteOutcome.Done>(
-            await stores[0]
-                .PutAsync(
-                    "key",
-                    new Value("value"u8.ToArray(), "text/plain"),
-                    new WriteOptions { W = 3, Timeout = TimeSpan.FromSeconds(60) },
-                    Cancel
-                )
+        var written = Expect.Done(
+            await stores[0].PutAsync("key", new Value("value"u8.ToArray(), "text/plain"), new WriteOptions { W = 3 }, Cancel)
         );
         Assert.Equal((3, WriteDurability.Fsync), (written.Copies, written.Durability));
         foreach (var store in stores)
         {
-            var found = Assert.IsType<ReadOutcome.Found>(
-                await store.GetAsync("key", new ReadOptions { R = 3, Timeout = TimeSpan.FromSeconds(60) }, Cancel)
-            );
+            var found = Assert.IsType<ReadOutcome.Found>(await store.GetAsync("key", new ReadOptions { R = 3 }, Cancel));
             Assert.Equal(("value", "text/plain"), (Encoding.UTF8.GetString(found.Values.Single().Bytes.Span), found.Values[0].ContentType));
             Assert.Equal(
                 ["key"],
@@ -63,7 +56,7 @@ public sealed class HostingTests : RealProcessTests
             );
         }
 
-        Assert.IsType<WriteOutcome.Done>(await stores[1].DeleteAsync("key", cancellationToken: Cancel));
+        Expect.Done(await stores[1].DeleteAsync("key", cancellationToken: Cancel));
         Assert.IsType<ReadOutcome.NotFound>(await stores[2].GetAsync("key", cancellationToken: Cancel));
         Assert.True(
             (await hosts[2].Services.GetRequiredService<IClusterView>().StatusAsync(Cancel)).Members.All(member => member.Reachable)

@@ -66,7 +66,7 @@ public sealed class KeyRotationTests : RealProcessTests
             while (!stopping.IsCancellationRequested)
             {
                 Key key = $"{worker}/{written[worker]}";
-                Assert.IsType<WriteOutcome.Done>(
+                Expect.Done(
                     await client.PutAsync(key, new Value("v"u8.ToArray()), new WriteOptions { Timeout = TimeSpan.FromSeconds(60) }, Cancel)
                 );
                 Interlocked.Increment(ref written[worker]);

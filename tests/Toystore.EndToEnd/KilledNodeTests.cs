@@ -71,9 +71,7 @@ public sealed class KilledNodeTests : RealProcessTests
             Assert.Equal(key.ToString(), Encoding.UTF8.GetString(found.Values.Single().Bytes.Span));
         }
 
-        Assert.IsType<WriteOutcome.Done>(
-            await back.PutAsync("through the one that was killed", Text("yes"), new WriteOptions { W = 3 }, Cancel)
-        );
+        Expect.Done(await back.PutAsync("through the one that was killed", Text("yes"), new WriteOptions { W = 3 }, Cancel));
     }
 
     [Fact]

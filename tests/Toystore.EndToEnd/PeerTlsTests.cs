@@ -19,7 +19,7 @@ public sealed class PeerTlsTests : RealProcessTests
         await cluster.StartAsync(Cancel);
         var value = RandomNumberGenerator.GetBytes(1 << 20);
         using var first = cluster[1].Connect();
-        Assert.IsType<WriteOutcome.Done>(await first.PutAsync("large", new Value(value), null, Cancel));
+        Expect.Done(await first.PutAsync("large", new Value(value), null, Cancel));
 
         var joiner = cluster.NewNode(cluster[1], isNamed: true);
         Use("require", joiner);

@@ -25,7 +25,7 @@ public sealed class RedisStoreTests : RealProcessTests
         var server = Keep(await RealRedis.StartAsync(_ports[1], Root, Cancel, Lasting));
         using (var host = await StartNodeAsync())
         {
-            Assert.Equal(WriteDurability.Fsync, Assert.IsType<WriteOutcome.Done>(await PutAsync(host, "first")).Durability);
+            Assert.Equal(WriteDurability.Fsync, Expect.Done(await PutAsync(host, "first")).Durability);
             await host.StopAsync(Cancel);
         }
 

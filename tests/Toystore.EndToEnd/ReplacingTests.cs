@@ -74,7 +74,7 @@ public sealed class ReplacingTests : RealProcessTests
         );
         using var here = cluster[1].Connect();
         using var there = cluster[5].Connect();
-        Assert.IsType<WriteOutcome.Done>(await here.PutAsync("cart", Text("begun"), cancellationToken: Cancel));
+        Expect.Done(await here.PutAsync("cart", Text("begun"), cancellationToken: Cancel));
 
         await network.CutAsync(but: cluster[5].HttpPort, Cancel);
         await RealCluster.UntilStatusAsync(
@@ -89,8 +89,8 @@ public sealed class ReplacingTests : RealProcessTests
             status => status.Members.Count(member => member.Membership?.State == "dead") == 3,
             Cancel
         );
-        Assert.IsType<WriteOutcome.Done>(await here.PutAsync("cart", Text("eggs"), cancellationToken: Cancel));
-        Assert.IsType<WriteOutcome.Done>(await there.PutAsync("cart", Text("milk"), cancellationToken: Cancel));
+        Expect.Done(await here.PutAsync("cart", Text("eggs"), cancellationToken: Cancel));
+        Expect.Done(await there.PutAsync("cart", Text("milk"), cancellationToken: Cancel));
         await network.MendAsync(Cancel);
 
         foreach (var node in cluster.Nodes)

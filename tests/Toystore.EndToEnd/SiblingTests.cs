@@ -15,7 +15,7 @@ public sealed class SiblingTests : RealProcessTests
         var cluster = await StartClusterAsync(new ClusterShape(5));
         using var one = cluster[1].Connect();
         using var two = cluster[2].Connect();
-        var begun = Assert.IsType<WriteOutcome.Done>(await one.PutAsync("cart", Text("begun"), cancellationToken: Cancel));
+        var begun = Expect.Done(await one.PutAsync("cart", Text("begun"), cancellationToken: Cancel));
         var seen = new WriteOptions { Context = begun.Context };
 
         var writes = await Task.WhenAll(
@@ -23,7 +23,7 @@ public sealed class SiblingTests : RealProcessTests
             two.PutAsync("cart", Text("milk"), seen, Cancel).AsTask()
         );
 
-        Assert.All(writes, outcome => Assert.IsType<WriteOutcome.Done>(outcome));
+        Assert.All(writes, outcome => Expect.Done(outcome));
         foreach (var node in cluster.Nodes)
         {
             await AssertShowsBothAsync(node);

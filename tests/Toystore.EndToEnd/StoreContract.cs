@@ -180,7 +180,7 @@ internal static class StoreContract
         Assert.Empty(problems.OfType<string>());
     }
 
-    private static WriteOutcome.Done Done(WriteOutcome outcome) => Assert.IsType<WriteOutcome.Done>(outcome);
+    private static WriteOutcome.Done Done(WriteOutcome outcome) => Expect.Done(outcome);
 
     private static async Task<IReadOnlyList<Value>> FoundAsync(IToystore store, Key key, ConflictPolicy? policy = null) =>
         Assert

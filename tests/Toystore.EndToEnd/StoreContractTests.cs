@@ -61,7 +61,7 @@ public sealed class StoreContractTests : RealProcessTests
         await cluster[1].KillAsync();
         for (var i = 0; i < 50; i++)
         {
-            Assert.IsType<WriteOutcome.Done>(await store.PutAsync($"after{i}", new Value("v"u8.ToArray()), cancellationToken: Cancel));
+            Expect.Done(await store.PutAsync($"after{i}", new Value("v"u8.ToArray()), cancellationToken: Cancel));
             Assert.IsType<ReadOutcome.Found>(await store.GetAsync($"after{i}", cancellationToken: Cancel));
         }
     }

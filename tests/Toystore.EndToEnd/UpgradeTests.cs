@@ -208,7 +208,7 @@ public sealed class UpgradeTests : RealProcessTests
     {
         var text = Encoding.UTF8.GetString(value.Bytes.Span);
         history.Begin(key, text, []);
-        Assert.IsType<WriteOutcome.Done>(await client.PutAsync(key, value, cancellationToken: Cancel));
+        Expect.Done(await client.PutAsync(key, value, cancellationToken: Cancel));
         history.Acknowledge(key, text);
     }
 }

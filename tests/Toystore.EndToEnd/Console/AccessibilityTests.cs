@@ -46,7 +46,7 @@ public sealed class AccessibilityTests : LocalClusterTests
         foreach (var (value, member) in ((string[])["bread", "milk"]).Zip(Members()))
         {
             using var store = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [new Uri($"http://{member.Http}")] });
-            Assert.IsType<WriteOutcome.Done>(
+            Expect.Done(
                 await store.PutAsync(
                     "cart:7",
                     new Value(Encoding.UTF8.GetBytes(value), "text/plain"),

@@ -157,7 +157,7 @@ public sealed class ConsoleTests : RealProcessTests
 
         // What is not changed stays: when it expires.
         var until = DateTimeOffset.UtcNow.AddHours(1);
-        Assert.IsType<WriteOutcome.Done>(
+        Expect.Done(
             await client.PutAsync(
                 "cart:7",
                 new Value(found.Values[0].Bytes, null, until),
@@ -248,8 +248,6 @@ public sealed class ConsoleTests : RealProcessTests
     private static async Task PutAsync(RealNode node, string key, string value)
     {
         using var client = node.Connect();
-        Assert.IsType<WriteOutcome.Done>(
-            await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value), "text/plain"), cancellationToken: Cancel)
-        );
+        Expect.Done(await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value), "text/plain"), cancellationToken: Cancel));
     }
 }

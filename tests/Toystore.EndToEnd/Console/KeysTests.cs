@@ -62,7 +62,7 @@ public sealed class KeysTests : RealProcessTests
         using var other = cluster[3].Connect();
         await PutAsync(other, "user:2000", "hello");
         await visit.SeesAsync(Row(visit, "user:2000").GetByText("hello"));
-        Assert.IsType<WriteOutcome.Done>(await other.DeleteAsync("img/2024/b.png", cancellationToken: Cancel));
+        Expect.Done(await other.DeleteAsync("img/2024/b.png", cancellationToken: Cancel));
         await visit.SeesAsync(Row(visit, "img/2024/b.png").GetByText("deleted"));
 
         // All of it fits on a telephone.
@@ -87,7 +87,7 @@ public sealed class KeysTests : RealProcessTests
         var cluster = await StartClusterAsync(new ClusterShape(1));
         using var client = cluster[1].Connect();
         byte[] bytes = [0xff, 0xfe];
-        Assert.IsType<WriteOutcome.Done>(await client.PutAsync("a  b", new Value(bytes), cancellationToken: Cancel));
+        Expect.Done(await client.PutAsync("a  b", new Value(bytes), cancellationToken: Cancel));
         await PutAsync(client, "a b", "text");
 
         await using var browser = await Browser.StartAsync();
@@ -159,7 +159,7 @@ public sealed class KeysTests : RealProcessTests
         visit.Page.GetByRole(AriaRole.Row).Filter(new() { Has = Link(visit, name) });
 
     private static async Task PutAsync(ToystoreHttpClient store, Key key, string value, TimeSpan? life = null) =>
-        Assert.IsType<WriteOutcome.Done>(
+        Expect.Done(
             await store.PutAsync(
                 key,
                 new Value(Encoding.UTF8.GetBytes(value), "text/plain", life is { } time ? DateTimeOffset.UtcNow + time : null),
