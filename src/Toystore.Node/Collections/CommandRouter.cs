@@ -94,12 +94,10 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     public bool HoldsCollection(Key key) => parts.Replica.HasHead(key);
 
     /// <summary>
-    /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition,
-    /// or deletes on a full disk.
+    /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
     /// </summary>
     public bool WritesAlike(Key key) =>
-        parts.Store.Writable == Storage.StoreWrite.Done
-        && parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
+        parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
         && topology.Policies.For(key) != ConflictPolicy.Counters;
 
     private Reply.Error? Problem() =>

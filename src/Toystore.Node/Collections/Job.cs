@@ -102,6 +102,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 /// <param name="IsToDeputy">True if an earlier owner was passed over that may be alive, so that no job may be a step.</param>
 internal sealed record JobBatch(Job[] Jobs, bool IsToDeputy)
 {
+    /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
+    public bool IsLastResort { get; init; }
+
     /// <summary>True if any job may change keys.</summary>
     public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
 }

@@ -103,8 +103,14 @@ internal sealed class JobRouter
     {
         var cluster = _parts.Cluster.Now;
         var (isToDeputy, problem) = (false, "CLUSTERDOWN No owner of the key can be reached; nothing was done.");
+        var (firstFull, full) = (default(NodeId), 0);
         foreach (var (node, isOwner) in Candidates(cluster, slot))
         {
+            if (!isOwner && AreMost(full))
+            {
+                break;
+            }
+
             var state = node == cluster.Self ? PeerState.Up : _parts.Peers.Health(node).State;
             if (state == PeerState.Suspect && !jobs[0].IsStep)
             {
@@ -113,24 +119,36 @@ internal sealed class JobRouter
             }
 
             var batch = new JobBatch(jobs, isToDeputy || !isOwner);
-            var (replies, refusal, mayBeAlive) =
-                node == cluster.Self
-                    ? await RunHereAsync(cluster, slot, batch, deadline)
-                    : await CallAsync(cluster, slot, node, batch, deadline);
+            var (replies, refusal, mayBeAlive, isFull) = await AskAsync(cluster, slot, node, batch, deadline);
             if (replies is not null)
             {
                 return replies;
             }
 
             (isToDeputy, problem) = (isToDeputy || mayBeAlive, isOwner ? refusal : problem);
+            if (isOwner && isFull && full++ == 0)
+            {
+                firstFull = node;
+            }
+
             if (deadline.HasPassed(_parts.Time) || (isToDeputy && Array.TrueForAll(jobs, static job => job.IsStep)))
             {
                 break;
             }
         }
 
-        return Each(jobs, new Reply.Error(problem));
+        // Without this, a cluster whose disks are full could not be emptied.
+        var lastResort =
+            AreMost(full) && !deadline.HasPassed(_parts.Time)
+                ? await AskAsync(cluster, slot, firstFull, new JobBatch(jobs, isToDeputy) { IsLastResort = true }, deadline)
+                : new Attempt(null, problem);
+        return lastResort.Replies ?? Each(jobs, new Reply.Error(lastResort.Refusal));
+
+        bool AreMost(int owners) => owners > cluster.Ring.Owners(slot).Length / 2;
     }
+
+    private ValueTask<Attempt> AskAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline) =>
+        node == cluster.Self ? RunHereAsync(cluster, slot, batch, deadline) : CallAsync(cluster, slot, node, batch, deadline);
 
     private static IEnumerable<(NodeId Node, bool IsOwner)> Candidates(ClusterSnapshot cluster, Slot slot)
     {
@@ -196,9 +214,15 @@ internal sealed class JobRouter
     private static Attempt Unwritable(Storage.StoreWrite reason, string? detail) =>
         new(
             null,
-            $"{(reason == Storage.StoreWrite.Full ? "OOM" : reason == Storage.StoreWrite.Overloaded ? "TRYAGAIN" : "READONLY")} {detail}"
+            $"{(reason == Storage.StoreWrite.Full ? "OOM" : reason == Storage.StoreWrite.Overloaded ? "TRYAGAIN" : "READONLY")} {detail}",
+            IsFull: reason == Storage.StoreWrite.Full
         );
 
     // Without replies nothing was done, and the next node is asked. MayBeAlive: this one may be running steps for others.
-    private readonly record struct Attempt(IReadOnlyList<Reply>? Replies, string Refusal = "", bool MayBeAlive = false);
+    private readonly record struct Attempt(
+        IReadOnlyList<Reply>? Replies,
+        string Refusal = "",
+        bool MayBeAlive = false,
+        bool IsFull = false
+    );
 }

@@ -49,7 +49,8 @@ internal sealed class JobRunner
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<IReadOnlyList<Reply>?> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline)
     {
-        if (!_coordinator.CanStore(new Value(default)) && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1 && batch.IsWrite)
+        var stored = batch.IsLastResort ? default(Value?) : new Value(default);
+        if (!_coordinator.CanStore(stored) && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1 && batch.IsWrite)
         {
             return null;
         }
@@ -129,7 +130,8 @@ internal sealed class JobRunner
             deadline = isTaken && !(deadline?.Timestamp <= its.Timestamp) ? its : deadline;
         }
 
-        return new Round(_parts, cluster, slot, deadline ?? default).RunAsync(batches);
+        var noRoom = _coordination.Store.Writable == StoreWrite.Full ? Errors.Of(_coordinator.Unwritable()) : null;
+        return new Round(_parts, cluster, slot, deadline ?? default) { NoRoom = noRoom }.RunAsync(batches);
     }
 
     private void Committed(CommitPlan plan)

@@ -42,6 +42,11 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
     private bool _hasStep;
 
+    /// <summary>
+    /// The reply to each job that does more than remove, if the disk is full; null otherwise. Such a job would fail the commit for all.
+    /// </summary>
+    public Reply? NoRoom { get; init; }
+
     private bool IsFull => _keys.Journal.Count >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
 
     /// <summary>
@@ -155,6 +160,12 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
             if (IsFull || await RunAsync(job, batch.IsToDeputy) is not { } reply)
             {
                 break;
+            }
+
+            if (NoRoom is not null && !_keys.Journal.Skip(before).All(static change => change.NeedsNoRoom))
+            {
+                _keys.UndoTo(before);
+                reply = NoRoom;
             }
 
             // Nothing is popped for a reply that cannot be sent.

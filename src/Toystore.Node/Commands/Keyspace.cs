@@ -322,6 +322,16 @@ internal abstract record Change
 {
     private Change() { }
 
+    /// <summary>True if the change removes a key or an element, or affects only the head of a collection.</summary>
+    public bool NeedsNoRoom =>
+        this switch
+        {
+            OfKey(var key, var before) => key.Content is { String: null } now
+                && (now.Type == KeyType.None || now.Collection == before.Collection),
+            OfElement element => element.After is null,
+            _ => true,
+        };
+
     /// <summary>A key has got another content, or another expiry.</summary>
     public sealed record OfKey(OpenKey Key, KeyContent Before) : Change;
 

@@ -177,7 +177,11 @@ internal sealed partial class Replica(
             Known?.NoteIncomplete(place.Key);
         }
 
-        makesRoom = isNothing || next.Container.IsTombstone;
+        // The removal of an element writes the head of its collection again.
+        makesRoom =
+            isNothing
+            || next.Container.IsTombstone
+            || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection));
         byte[]? record = isNothing
             ? default
             : RecordFormat.Encode(place, next.Container, next.Unknowing ? RecordFlags.Incomplete : RecordFlags.None, Store.Level);

@@ -109,12 +109,13 @@ public sealed class FormatTests
     [Fact]
     public void Jobs_are_decoded_as_they_were_encoded()
     {
-        var bytes = JobCodec.Encode(new JobBatch([Sample], IsToDeputy: true));
+        var bytes = JobCodec.Encode(new JobBatch([Sample], IsToDeputy: true) { IsLastResort = true });
         var batch = JobCodec.DecodeJobs(bytes)!;
         Assert.Equal(
             (true, true, ("k", -5)),
             (batch.IsToDeputy, batch.Jobs[0].IsTransaction, (batch.Jobs[0].Watched[0].Key.ToString(), batch.Jobs[0].Watched[0].Version))
         );
+        Assert.True(batch.IsLastResort);
         Assert.Equal(bytes.ToArray(), JobCodec.Encode(batch).ToArray());
     }
 

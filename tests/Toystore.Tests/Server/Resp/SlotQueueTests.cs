@@ -67,24 +67,6 @@ public sealed class SlotQueueTests : IAsyncLifetime
     }
 
     // The store of this door has no keys, so only the queue finds any.
-    [Theory]
-    [InlineData(StoreWrite.Done, "0")]
-    [InlineData(StoreWrite.Full, "$-1")]
-    public async Task Steps_stay_outside_while_the_disk_is_full(StoreWrite writable, string reply)
-    {
-        var strings = new MemoryToystore();
-        await using var client = new RespServer(store: strings, node: _node, time: TimeProvider.System).Connect();
-        using (strings.HoldNext())
-        {
-            await client.SendAsync(Lines("INCR met; INCR met"));
-        }
-
-        await RepliesAsync(client, 2);
-        _store.Writable = writable;
-        Assert.Equal(reply, await client.AskAsync("GETDEL started"));
-    }
-
-    // The store of this door has no keys, so only the queue finds any.
     [Fact]
     public async Task A_write_of_a_collection_that_this_node_holds_goes_straight_to_the_queue_and_that_of_a_string_does_not()
     {
