@@ -1,0 +1,73 @@
+using Toystore.Node.Commands;
+
+namespace Toystore.Server.Resp;
+
+/// <content>The choice whether a request runs, and in which form: at once, in the queue of its slot, or waiting for elements.</content>
+internal sealed partial class RespConnection
+{
+    // Returns the command to run, or the reply if the request is queued, or not allowed in the current state of the session.
+    private (Command? Command, Reply? Problem) Find(RespRequest request)
+    {
+        var (command, problem) = commands.Find(request);
+        if (command is not null && Refuse(command, request) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        if (session.IsListening && command is { IsForListeners: false })
+        {
+            command.Calls.Reject();
+            return (null, Errors.Listening(command.NameOf(request)));
+        }
+
+        if (session.Transaction is { } transaction && command is not { IsForTransactions: true })
+        {
+            return (null, command is null ? transaction.Refuse(problem!) : transaction.Add(command, request));
+        }
+
+        if (command is not null && session.Caller.LogUse(command, request) is { } unlogged)
+        {
+            return (null, unlogged);
+        }
+
+        return (
+            command is null ? null
+            : Waits(command, request) ? command.Waiting
+            : command.Queued is { } queued && command.SuitsQueue!(session, request, _claims.IsSparedBy(queued, command, request)) ? queued
+            : command,
+            problem
+        );
+    }
+
+    // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.
+    private Reply? Refuse(Command command, RespRequest request)
+    {
+        session.CheckedUnder = session.Caller.Permit;
+        var open = session.Transaction;
+        if (session.Caller.Refusal(command, request, open is not null) is not { } refusal)
+        {
+            return null;
+        }
+
+        if (command.Name == "exec")
+        {
+            session.Transaction = null;
+            session.Watched.Clear();
+        }
+
+        return open?.Refuse(refusal) ?? refusal;
+    }
+
+    // A wrong timeout is left to the form that waits, which has the error for it.
+    private static bool Waits(Command command, RespRequest request)
+    {
+        try
+        {
+            return command.Waiting is not null && command.Store!.WaitsFor!(request) is not null;
+        }
+        catch (CommandException)
+        {
+            return true;
+        }
+    }
+}

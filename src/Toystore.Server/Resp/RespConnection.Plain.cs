@@ -1,0 +1,93 @@
+using System.Runtime.CompilerServices;
+using Toystore.Tasks;
+
+namespace Toystore.Server.Resp;
+
+/// <content>Plain requests, which begin and end together in batches.</content>
+internal sealed partial class RespConnection
+{
+    private PlainRequests _plain = new(commands, time); // begun, and to be ended before anything but the end of a round is awaited
+    private readonly Stack<PlainRequests> _spares = new(); // for when these have to wait; guards itself
+
+    // Begins a plain request together with those before it, if it is one, and if nothing keeps it from beginning now.
+    private bool TryBeginPlain(RespRequest request)
+    {
+        if (
+            batches is null
+            || session is not { Transaction: null, IsWatching: false, Silence: Silence.None, R: null, W: null }
+            || _isCut
+            || session.IsListening
+            || _plain.CommandOf(request) is not { } command
+            || !connections.MayBegin(command).IsCompleted
+            || !session.Caller.Passes(command, request)
+        )
+        {
+            return false;
+        }
+
+        if (_plain.Count == 0 && Volatile.Read(ref _queued) == 0)
+        {
+            _claims.Clear();
+        }
+
+        if (_claims.Clashes(command, request) || !_plain.TryAdd(batches, command, request, session, slow))
+        {
+            return false;
+        }
+
+        _claims.Add(command, request);
+        (session.LastRequest, session.LastCommand) = (_plain.Began, command.Name);
+        return true;
+    }
+
+    // Ends the plain requests that have begun. Returns true if the next request may have had to wait only for those before it, and has.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> EndPlainBeforeAsync(RespRequest request)
+    {
+        var hasEnded = await EndPlainAsync();
+        return
+            batches is not null
+            && session.Transaction is null
+            && _plain.CommandOf(request) is { } command
+            && _claims.Clashes(command, request)
+            ? await RestAsync(isAlone: false)
+            : hasEnded;
+    }
+
+    // Carries out the plain requests that have begun, and answers them. Returns false if there are none.
+    private async ValueTask<bool> EndPlainAsync()
+    {
+        var plain = _plain;
+        if (plain.Count == 0)
+        {
+            return false;
+        }
+
+        var ofBatches = plain.EndBatchesAsync();
+        var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
+        var ending = isFirst && !ofBatches.IsCompleted ? null : plain.EndAsync(ofBatches, session);
+        if (ending is not { IsCompletedSuccessfully: true } || !isFirst)
+        {
+            lock (_spares)
+            {
+                _plain = _spares.TryPop(out var spare) ? spare : new PlainRequests(commands, time);
+            }
+
+            if (isFirst)
+            {
+                _hasAnswered = false;
+                Interlocked.Increment(ref _queued);
+                _first = AnswerFirstAsync(plain, ofBatches, ending);
+                return true;
+            }
+
+            await QueueAsync(new PendingReply(default) { Plain = plain, Ended = ending });
+            return true;
+        }
+
+        Answer(plain, plain.Began);
+        _hasAnswered = true;
+        await (pipe.Output.UnflushedBytes < FlushBytes ? default : SendAsync());
+        return true;
+    }
+}
