@@ -95,7 +95,12 @@ internal sealed class KeyOpener(
             );
             if (reading.Container is { } record)
             {
-                return (record, isSloppy && reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads ? Certainty.Strict : certainty);
+                return (
+                    record,
+                    isSloppy && reading is { StandIns: 0, IsBehindOwn: false } && quorums.Reads >= quorums.Strict.Reads
+                        ? Certainty.Strict
+                        : certainty
+                );
             }
 
             if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)

@@ -5,6 +5,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -22,6 +23,12 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>True if an owner has said that it holds something else, and its container did not arrive in time.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>True if the owners differ, and a disk that is full or read-only has refused their merged content.</summary>
+    public bool IsRefused { get; init; }
+
+    /// <summary>True if this node was left out because it holds more than the others. No step can build on such a read.</summary>
+    public bool IsBehindOwn { get; init; }
 }
 
 /// <summary>
@@ -32,6 +39,9 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 /// <remarks>
 /// While a slot moves, the owners that answer its reads change. So W of the old owners and W of the new ones have to hold whatever a read
 /// shows, even if all answers agree (docs/protocols/moves.md, rule 6). Often they do already: an owner in both sets counts in both.
+/// <para>
+/// A write that only a few owners had room for cannot be written back. No read has shown it, so the other owners answer without it.
+/// </para>
 /// </remarks>
 internal sealed class QuorumReader(CoordinationParts parts)
 {
@@ -149,11 +159,13 @@ internal sealed class QuorumReader(CoordinationParts parts)
             }
         }
 
+        var (ahead, refusal) = (default(OwnerSet), default(string));
         for (var isHealed = false; ; isHealed = true)
         {
             var gathering = _gatherings
                 .Rent()
-                .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken);
+                .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken)
+                .Without(ahead);
             try
             {
                 switch (await gathering.DecideAsync())
@@ -177,7 +189,20 @@ internal sealed class QuorumReader(CoordinationParts parts)
                             _ = _healing.BeginAsync(cluster, key, lacking);
                         }
 
-                        return repaired;
+                        if (
+                            repaired.IsRefused
+                            && ahead.Count == 0
+                            && (ahead = Dispensable(cluster, slot, gathering.Fold(), needed, sloppy)).Count > 0
+                        )
+                        {
+                            (sloppy, refusal) = (false, repaired.Detail);
+                            continue;
+                        }
+
+                        return repaired with
+                        {
+                            IsBehindOwn = gathering.IsWithoutSelf,
+                        };
                     default:
                         if (gathering.Newer is { IsThere: true } newer)
                         {
@@ -197,7 +222,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                         return gathering.Reading() with
                         {
                             Container = null,
-                            Detail = gathering.Detail,
+                            Detail = refusal ?? gathering.Detail,
                         };
                 }
             }
@@ -216,6 +241,20 @@ internal sealed class QuorumReader(CoordinationParts parts)
             return true;
         }
 
+        var holders = HoldersOf(cluster, slot, read);
+        return OwnersNeeded.Of(cluster, slot).Missing(holders) == 0;
+    }
+
+    // Returns the owners that hold the merged content, if the others are a quorum. A strict read needs this node: a step writes on its copy.
+    private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
+    {
+        var (holders, self) = (HoldersOf(cluster, slot, read), cluster.PositionToRead(slot));
+        var areEnough = cluster.Ring.Owners(slot).Length - holders.Count >= needed && cluster.Topology.StageOf(slot) == MoveStage.Settled;
+        return areEnough && (sloppy || self < 0 || !holders.Has(self)) ? holders : default;
+    }
+
+    private static OwnerSet HoldersOf(ClusterSnapshot cluster, Slot slot, ReadQuorum read)
+    {
         var holders = default(OwnerSet);
         for (var owner = 0; owner < cluster.Ring.Owners(slot).Length; owner++)
         {
@@ -225,7 +264,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             }
         }
 
-        return OwnersNeeded.Of(cluster, slot).Missing(holders) == 0;
+        return holders;
     }
 
     private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed) =>
@@ -276,6 +315,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             )
             {
                 Newer = written.Newer,
+                IsRefused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly),
             };
     }
 }

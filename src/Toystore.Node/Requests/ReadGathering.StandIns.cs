@@ -19,12 +19,12 @@ internal sealed partial class ReadGathering
         return Math.Min(others, OwnerSet.OwnersMax - _owners);
     }
 
-    // Owners that were removed are not asked.
-    private void PassOver(OwnerSet removed)
+    // Counts owners as failed without asking them.
+    private void PassOver(OwnerSet owners)
     {
         for (var owner = 0; owner < _owners; owner++)
         {
-            if (removed.Has(owner))
+            if (owners.Has(owner))
             {
                 _asked.Add(owner);
                 _fold.AddFailure(owner);

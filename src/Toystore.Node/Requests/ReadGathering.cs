@@ -94,6 +94,21 @@ internal sealed partial class ReadGathering : Gathering
         return this;
     }
 
+    /// <summary>Leaves owners out of a read that has asked nobody yet.</summary>
+    public ReadGathering Without(OwnerSet owners)
+    {
+        if (owners.Count > 0)
+        {
+            PassOver(owners);
+            _self = _self >= 0 && owners.Has(_self) ? -1 : _self;
+        }
+
+        return this;
+    }
+
+    /// <summary>True if this node is an owner that answers reads, and was left out.</summary>
+    public bool IsWithoutSelf => _self < 0 && _cluster.PositionToRead(_slot) >= 0;
+
     /// <summary>Reads until the owners agree, or differ and all containers are here, or too few can answer.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadState> DecideAsync()
@@ -153,7 +168,7 @@ internal sealed partial class ReadGathering : Gathering
     {
         lock (_lock)
         {
-            return new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, "");
+            return new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, "") { IsBehindOwn = IsWithoutSelf };
         }
     }
 

@@ -69,6 +69,48 @@ public sealed class FullDiskTests
             Assert.Equal("a", await cluster.AskAsync(owners[1], "lpop {t}"));
         });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_write_that_only_one_owner_had_room_for_does_not_keep_its_key_from_being_read_and_deleted(int position) =>
+        TestCluster.Run(WithCollections, async cluster =>
+        {
+            var roomy = cluster.OwnersOf("k")[position];
+            await cluster.PutAsync(0, "k", "old");
+            await cluster.PassAsync(10);
+            FillDisks(cluster, but: roomy);
+            var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
+            Assert.IsType<WriteOutcome.Unknown>(await cluster[roomy].PutAsync("k", TestCluster.Value("new"), lastWrite));
+            Assert.Equal(
+                ["old", "old", "old"],
+                [await cluster.ReadAsync(0, "k"), await cluster.ReadAsync(1, "k"), await cluster.ReadAsync(2, "k")]
+            );
+            Assert.Equal("[old]", await cluster.ExecAsync(0, "get k"));
+            if (position == 0)
+            {
+                Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(0, "getdel k"));
+            }
+
+            Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("k", lastWrite));
+            Assert.IsType<ReadOutcome.NotFound>(await cluster[roomy].GetAsync("k"));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_list_can_be_drained_after_pushes_that_only_one_owner_had_room_for(int position) =>
+        TestCluster.Run(WithCollections, async cluster =>
+        {
+            await AskAsync(cluster, "rpush {t} a b c");
+            FillDisks(cluster, but: cluster.OwnersOf("{t}")[position]);
+            Assert.All((await AskAsync(cluster, "rpush {t} d; rpush {t} e")).Split("; "), reply =>
+                Assert.Matches("^(UNKNOWN|OOM)$", reply)
+            );
+            Assert.Equal("[a b c]; a; b; c", await AskAsync(cluster, "lrange {t} 0 2; lpop {t}; lpop {t}; lpop {t}"));
+        });
+
     private static async Task<string> AskAsync(TestCluster cluster, string requests)
     {
         var replies = new List<string>();
@@ -81,9 +123,9 @@ public sealed class FullDiskTests
         return string.Join("; ", replies);
     }
 
-    private static void FillDisks(TestCluster cluster)
+    private static void FillDisks(TestCluster cluster, int but = -1)
     {
-        foreach (var node in cluster.Nodes)
+        foreach (var node in cluster.Nodes.Where((_, index) => index != but))
         {
             node.Store.Writable = StoreWrite.Full;
             node.Store.Rule = static batch =>
