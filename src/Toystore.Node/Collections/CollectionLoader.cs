@@ -88,7 +88,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
             foreach (var (key, reading) in reads)
             {
-                if (await reading is { Container: { } container })
+                // An element that full disks refuse must not keep the others from being popped.
+                if (await reading is var read && (read.Container ?? read.Refused) is { } container)
                 {
                     cached.Take(key, container);
                 }

@@ -24,8 +24,8 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
     /// <summary>True if an owner has said that it holds something else, and its container did not arrive in time.</summary>
     public bool IsPartial { get; init; }
 
-    /// <summary>True if the owners differ, and a disk that is full or read-only has refused their merged content.</summary>
-    public bool IsRefused { get; init; }
+    /// <summary>The merged content of owners that differ, if a disk that is full or read-only has refused it; null otherwise.</summary>
+    public Container? Refused { get; init; }
 
     /// <summary>True if this node was left out because it holds more than the others. No step can build on such a read.</summary>
     public bool IsBehindOwn { get; init; }
@@ -190,7 +190,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                         }
 
                         if (
-                            repaired.IsRefused
+                            repaired.Refused is not null
                             && ahead.Count == 0
                             && (ahead = Dispensable(cluster, slot, gathering.Fold(), needed, sloppy)).Count > 0
                         )
@@ -315,7 +315,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             )
             {
                 Newer = written.Newer,
-                IsRefused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly),
+                Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
             };
     }
 }

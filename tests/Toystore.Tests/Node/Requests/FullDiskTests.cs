@@ -96,19 +96,50 @@ public sealed class FullDiskTests
             Assert.IsType<ReadOutcome.NotFound>(await cluster[roomy].GetAsync("k"));
         });
 
+    // With the last two, the only owner with room has to compare its elements with those of the others.
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 10), 31, 144];
+
+    // A disk near its reserve is full and has room in turns. It finds that out when it refuses a write, in the middle of a round.
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void A_list_can_be_drained_after_pushes_that_only_one_owner_had_room_for(int position) =>
+    [MemberData(nameof(Seeds))]
+    public void A_list_can_be_drained_in_whatever_way_the_disks_of_its_owners_have_filled(int seed) =>
         TestCluster.Run(WithCollections, async cluster =>
         {
-            await AskAsync(cluster, "rpush {t} a b c");
-            FillDisks(cluster, but: cluster.OwnersOf("{t}")[position]);
-            Assert.All((await AskAsync(cluster, "rpush {t} d; rpush {t} e")).Split("; "), reply =>
-                Assert.Matches("^(UNKNOWN|OOM)$", reply)
-            );
-            Assert.Equal("[a b c]; a; b; c", await AskAsync(cluster, "lrange {t} 0 2; lpop {t}; lpop {t}; lpop {t}"));
+            var (random, done, next) = (new Random(seed), new List<string>(), 0);
+            for (var turn = 0; turn < 12; turn++)
+            {
+                await PushAsync();
+                var (store, state) = (cluster.Nodes[random.Next(3)].Store, random.Next(3));
+                store.Rule = state == 0 ? static _ => StoreWrite.Done : UnlessItNeedsRoom;
+                store.Writable = state == 2 ? StoreWrite.Full : StoreWrite.Done;
+            }
+
+            var roomy = random.Next(4);
+            cluster.Nodes.ForEach(node => (node.Store.Writable, node.Store.Rule) = (StoreWrite.Done, static _ => StoreWrite.Done));
+            FillDisks(cluster, but: roomy);
+            await PushAsync();
+            var popped = new List<string>();
+            while (popped.Count <= next && await cluster.AskAsync(popped.Count % 3, "lpop {t}") is var item and not "nil")
+            {
+                popped.Add(item);
+            }
+
+            Assert.Distinct(popped);
+            Assert.Equal(done, popped.Intersect(done));
+
+            async Task PushAsync()
+            {
+                for (var node = 0; node < 3; node++, next++)
+                {
+                    if (await cluster.AskAsync(node, $"rpush {{t}} {next}") is [>= '0' and <= '9', ..])
+                    {
+                        done.Add($"{next}");
+                    }
+                }
+
+                Assert.Matches("^[0-9]+$", await cluster.AskAsync(0, "llen {t}"));
+                await cluster.PassAsync(random.Next(2) * 10);
+            }
         });
 
     private static async Task<string> AskAsync(TestCluster cluster, string requests)
@@ -127,9 +158,10 @@ public sealed class FullDiskTests
     {
         foreach (var node in cluster.Nodes.Where((_, index) => index != but))
         {
-            node.Store.Writable = StoreWrite.Full;
-            node.Store.Rule = static batch =>
-                batch.MakesRoom || batch.Changes[0].Key.Area == StoreArea.System ? StoreWrite.Done : StoreWrite.Full;
+            (node.Store.Writable, node.Store.Rule) = (StoreWrite.Full, UnlessItNeedsRoom);
         }
     }
+
+    private static StoreWrite UnlessItNeedsRoom(StoreBatch batch) =>
+        batch.MakesRoom || batch.Changes[0].Key.Area == StoreArea.System ? StoreWrite.Done : StoreWrite.Full;
 }
