@@ -42,7 +42,7 @@ internal sealed class KeyOpener(
 
         var isAlive = head.IsAlive(moment);
         if (
-            await LoadAsync(cluster, key, head, record.Digest, hasQuorum: isAlive && certainty == Certainty.Strict, deadline)
+            await LoadAsync(cluster, key, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, deadline)
             is not { } cached
         )
         {
@@ -56,7 +56,7 @@ internal sealed class KeyOpener(
 
         var isWhole = cached.WholeUnder is not null;
         var content = isAlive ? new KeyContent(null, cached.Collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
-        return new StoredKey(key, content, record, isAlive && !isWhole && certainty == Certainty.Strict ? Certainty.Alone : certainty)
+        return new StoredKey(key, content, record, isAlive && !isWhole && certainty > Certainty.Sloppy ? Certainty.Alone : certainty)
         {
             Head = head,
             Cached = cached,
@@ -77,13 +77,9 @@ internal sealed class KeyOpener(
     {
         var slot = Slot.Of(key);
         var quorums = cluster.Ring.QuorumsOf(slot);
-        for (
-            var certainty = coordinator.CanReadStrictly(cluster, slot) ? Certainty.Strict : Certainty.Sloppy;
-            certainty > Certainty.Alone;
-            certainty--
-        )
+        for (var attempt = coordinator.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
         {
-            var isSloppy = certainty == Certainty.Sloppy;
+            var isSloppy = attempt > 0;
             var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
             var reading = await coordinator.Reader.ReadAsync(
                 cluster,
@@ -95,11 +91,12 @@ internal sealed class KeyOpener(
             );
             if (reading.Container is { } record)
             {
+                var isStrict = !isSloppy || (reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads);
                 return (
                     record,
-                    isSloppy && reading is { StandIns: 0, IsBehindOwn: false } && quorums.Reads >= quorums.Strict.Reads
-                        ? Certainty.Strict
-                        : certainty
+                    !isStrict ? Certainty.Sloppy
+                    : reading.IsBehindOwn ? Certainty.BehindOwn
+                    : Certainty.Strict
                 );
             }
 
@@ -182,6 +179,9 @@ internal enum Certainty
 
     /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
     Sloppy,
+
+    /// <summary>As a strict quorum of other owners has it, which has no room for what this node holds: not enough for a step.</summary>
+    BehindOwn,
 
     /// <summary>With every write that a strict quorum has taken: enough for a step.</summary>
     Strict,

@@ -1,3 +1,5 @@
+using Toystore.Simulation.Worlds;
+
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>Mistakes in coordinating reads.</summary>
@@ -15,6 +17,18 @@ internal static class ReadMutations
             "A read whose owners differ is answered before W of them hold what they know together.",
             new Edit(Reader, "        if (!promised)", "        if (!promised || IsPlanted)")
         ),
+        new(
+            "read-shows-what-was-refused",
+            "A read shows what its owners know together, although their disks are too full to take it.",
+            new Edit(
+                Reader,
+                "return written.State == WriteState.Done",
+                "return (IsPlanted && written.Refusal == StoreWrite.Full) || written.State == WriteState.Done"
+            )
+        )
+        {
+            From = (int)Shape.FirstFilling,
+        },
         new(
             "read-shows-late-answers",
             "An answer that comes after a read is decided is shown with it, and is written back to nobody.",

@@ -76,6 +76,9 @@ internal sealed record Shape
     /// <summary>From this seed on the cluster is backed up and restored while clients work.</summary>
     public const ulong FirstBackedUp = 19_000_000;
 
+    /// <summary>From this seed on the disks of most nodes are full most of the time.</summary>
+    public const ulong FirstFilling = 21_000_000;
+
     /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
     public BackupPlan? Backups { get; init; }
 
@@ -240,6 +243,11 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
         };
+        if (seed >= FirstFilling)
+        {
+            return Themes.Fill(shape, Chance.For(seed, "full disks"));
+        }
+
         if (seed >= FirstBackedUp)
         {
             return Themes.BackUp(shape, Chance.For(seed, "theme of backups"));

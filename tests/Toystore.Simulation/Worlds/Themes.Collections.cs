@@ -26,9 +26,11 @@ internal static partial class Themes
     /// The shape that a seed drew, as one whose clients work on collections, beside one client of a plain key. Slots move in few, since
     /// these take twenty times as long.
     /// </summary>
-    public static Shape Collect(Shape shape, Chance chance)
+    public static Shape Collect(Shape shape, Chance chance) =>
+        WithCollections(chance.Hits(0.02) ? Move(shape, chance, chance) : chance.Pick(OfCollections)(Roomy(shape, chance), chance), chance);
+
+    private static Shape WithCollections(Shape some, Chance chance)
     {
-        var some = chance.Hits(0.02) ? Move(shape, chance, chance) : chance.Pick(OfCollections)(Roomy(shape, chance), chance);
         var duration = some.IsElastic ? some.Duration : chance.Between(TimeSpan.FromSeconds(1.5), TimeSpan.FromSeconds(5));
         var patience = TimeSpan.FromTicks(Math.Max(some.Work.Patience.Ticks, (20 * some.WireDelay).Ticks));
         var clients = chance.Next(2, 7);

@@ -268,6 +268,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_071_068, [1, 2, 3, 4]));
 
     [Fact]
+    public void An_owner_whose_head_the_others_have_no_room_for_does_not_answer_from_its_own_stale_elements() =>
+        Assert.Null(Replay.Failure(21_000_038));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]
