@@ -3,6 +3,7 @@ using System.Numerics;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node;
 using Toystore.Node.Copies;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
@@ -47,7 +48,7 @@ internal sealed class Floors : IOracle
                 foreach (
                     var slot in _history
                         .Keys.Select(key => Slot.Of(key.Key))
-                        .Where(slot => engine.Floors[slot] > _history.Ledger.FloorOf(node, slot))
+                        .Where(slot => engine.Floors[slot] > _history.Ledger.FloorOf(node, slot) && !CameUpUnsynced(node, engine, slot))
                 )
                 {
                     Report(
@@ -105,6 +106,16 @@ internal sealed class Floors : IOracle
 
             await _cluster.Loop.PassAsync(Pause);
         }
+    }
+
+    // A process that starts on a disk without writes reads what the last one has not synced. It purges nothing before that is synced.
+    private bool CameUpUnsynced(int node, NodeEngine engine, Slot slot)
+    {
+        var (row, floors) = (slot.Index / FloorRecords.SlotsOfARow, new ulong[FloorRecords.SlotsOfARow]);
+        var shown = new StoreRead(StoreReadStatus.Found, _cluster.OnDisk(node, FloorRecords.PlaceOf(row), synced: false));
+        return engine.Records.Writable is (StoreWrite.Full or StoreWrite.ReadOnly)
+            && FloorRecords.TryRead(row, shown, floors)
+            && floors[slot.Index % FloorRecords.SlotsOfARow] == engine.Floors[slot].Value;
     }
 
     private void Moved(int node, int row, ulong[] before, ulong[] after)
