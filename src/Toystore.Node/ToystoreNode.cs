@@ -131,7 +131,7 @@ public sealed partial class ToystoreNode
     /// </summary>
     internal Task Settled => _settled.Task;
 
-    /// <summary>True until this node accepts writes for the first time. A slow disk or a silent member can delay that after its start.</summary>
+    /// <summary>True until this node accepts writes for the first time. A slow disk or a silent member can delay that.</summary>
     internal bool IsStarting => !Settled.IsCompleted || _node?.Engine is { Marks.TakesNew: false };
 
     private NodeLifetime Node =>

@@ -245,7 +245,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
         return OwnersNeeded.Of(cluster, slot).Missing(holders) == 0;
     }
 
-    // Returns the owners that hold the merged content, if the others are a quorum. A strict read needs this node: a step writes on its copy.
+    // Returns the owners that hold the merged content, if the others are a quorum. A strict read needs this node: steps write here.
     private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
     {
         var (holders, self) = (HoldersOf(cluster, slot, read), cluster.PositionToRead(slot));

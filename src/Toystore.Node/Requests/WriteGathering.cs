@@ -97,7 +97,8 @@ internal sealed partial class WriteGathering : Gathering
 
         lock (_lock)
         {
-            AddWritten(owner, storing.Result, "this node's store failed to write");
+            var written = storing.Result;
+            AddWritten(owner, written, OwnProblem(written));
         }
     }
 
@@ -230,12 +231,17 @@ internal sealed partial class WriteGathering : Gathering
         }
     }
 
+    private static string OwnProblem(StoreWrite written) =>
+        written == StoreWrite.Full
+            ? "this node's disk is full: make room, and writes go on by themselves"
+            : "this node's store failed to write";
+
     private async Task FollowAsync(int owner, ValueTask<StoreWrite> storing)
     {
         var written = await storing;
         lock (_lock)
         {
-            AddWritten(owner, written, "this node's store failed to write");
+            AddWritten(owner, written, OwnProblem(written));
         }
 
         Signal();
@@ -269,7 +275,7 @@ internal sealed partial class WriteGathering : Gathering
             }
             else
             {
-                AddWritten(owner, written, "this node's store failed to write");
+                AddWritten(owner, written, OwnProblem(written));
             }
         }
 
@@ -281,7 +287,7 @@ internal sealed partial class WriteGathering : Gathering
         var written = await storing;
         lock (_lock)
         {
-            AddStandIn(owner, written, "this node's store failed to write");
+            AddStandIn(owner, written, OwnProblem(written));
         }
 
         Signal();

@@ -7,8 +7,8 @@ namespace Toystore.Node.Runtime;
 internal static class ApplicationCalls
 {
     /// <summary>
-    /// Returns the same result, for a caller that continues on the thread pool. The reader of a connection hands on each answer itself, so a
-    /// caller that blocked there would hold up all later answers of that member.
+    /// Returns the same result, for a caller that continues on the thread pool. The reader of a connection hands on each answer itself,
+    /// so a caller that blocked there would hold up all later answers of that member.
     /// </summary>
     public static ValueTask<T> ThenOnPool<T>(this ValueTask<T> call) => call.IsCompleted ? call : YieldAfterAsync(call);
 
