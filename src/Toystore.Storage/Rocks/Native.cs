@@ -247,6 +247,12 @@ internal static unsafe partial class Native
         nuint lastLength
     );
 
+    [LibraryImport(Library)]
+    public static partial void rocksdb_disable_manual_compaction(nint db);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rocksdb_set_options(nint db, int count, string[] names, string[] values, byte** error);
+
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int rocksdb_property_int(nint db, string name, ulong* value);
 

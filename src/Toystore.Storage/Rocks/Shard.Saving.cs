@@ -11,7 +11,8 @@ internal sealed unsafe partial class Shard
     private const long LogBytesMost = 256 << 20;
     private const long UnsyncedBytesFew = 32 << 10;
     private const int SyncsAhead = 4;
-    private const byte MergeLastLevelToo = 2; // rocksdb/options.h, BottommostLevelCompaction::kForce
+    private const byte MergeLastLevelIfNeeded = 0; // rocksdb/options.h, BottommostLevelCompaction::kSkip
+    private const byte MergeLastLevelToo = 2; // kForce
 
     // Locks are taken in this order: _trimming, _writing, _saving.
     private readonly Lock _trimming = new(); // held while files of the log come and go
@@ -101,31 +102,45 @@ internal sealed unsafe partial class Shard
 
         try
         {
-            lock (_trimming)
+            if (!TryEmptyLog())
             {
-                if (Trouble is not null || (_log!.Length > 0 && !TryTrimLog()))
-                {
-                    return false;
-                }
+                return false;
             }
 
             // Merging reports no error of its own, but RocksDB counts it.
             var errors = Property("rocksdb.background-errors");
             var (first, last) = ((byte)StoreArea.System, (byte)(StoreArea.System + 1));
-            var options = Native.rocksdb_compactoptions_create();
-            Native.rocksdb_compactoptions_set_bottommost_level_compaction(options, MergeLastLevelToo);
-            Native.rocksdb_compact_range_opt(_db, options, &first, 1, &last, 1);
-            Native.rocksdb_compactoptions_destroy(options);
+            Merge(&first, &last, MergeLastLevelToo);
             return Property("rocksdb.background-errors") == errors;
-        }
-        catch (Exception problem) when (ShardLog.IsOfDisk(problem))
-        {
-            return !Fails(NativeError.Of(problem.Message, _directory));
         }
         finally
         {
             _gate.Exit();
         }
+    }
+
+    private bool TryEmptyLog()
+    {
+        try
+        {
+            lock (_trimming)
+            {
+                return Trouble is null && (_log!.Length == 0 || TryTrimLog());
+            }
+        }
+        catch (Exception problem) when (ShardLog.IsOfDisk(problem))
+        {
+            return !Fails(NativeError.Of(problem.Message, _directory));
+        }
+    }
+
+    // Merges the sorted files between two areas; null for no bound.
+    private void Merge(byte* first, byte* last, byte lastLevel)
+    {
+        var options = Native.rocksdb_compactoptions_create();
+        Native.rocksdb_compactoptions_set_bottommost_level_compaction(options, lastLevel);
+        Native.rocksdb_compact_range_opt(_db, options, first, 1, last, 1);
+        Native.rocksdb_compactoptions_destroy(options);
     }
 
     // The first pass lets writes in between. The second one has little left to do, and takes each slot at one moment, so that

@@ -177,7 +177,7 @@ internal sealed unsafe partial class Shard : IDisposable
     /// </summary>
     public void Reopen(bool forWriting)
     {
-        _gate.Close(forGood: false);
+        CloseGate(forGood: false);
         CloseDatabase();
         var error = forWriting ? OpenDatabase() : OpenForReading();
         if (_db == 0)
@@ -191,7 +191,7 @@ internal sealed unsafe partial class Shard : IDisposable
     /// <summary>Syncs the log to the disk and closes the database for good. For the writer thread only.</summary>
     public void Dispose()
     {
-        _gate.Close(forGood: true);
+        CloseGate(forGood: true);
         CloseDatabase();
         Native.rocksdb_writebatch_destroy(_batch);
         Native.rocksdb_writebatch_destroy(_saved);

@@ -31,6 +31,10 @@ internal sealed partial class ShardWriter
         }
 
         _group.RemoveRange(kept, _group.Count - kept);
+        if (_group.Exists(static request => !request.HasOnlySystem))
+        {
+            _shard.Reclaim(_reserve / 4, _time);
+        }
     }
 
     private bool HasRoomForNames()
@@ -44,7 +48,7 @@ internal sealed partial class ShardWriter
     {
         var mayWrite = _shard.Trouble!.Outcome switch
         {
-            StoreWrite.Full => _room.Free >= _reserve && _room.TryProbe(),
+            StoreWrite.Full => _room.Free >= _reserve / 2 && _room.TryProbe(), // for removals, at least
             StoreWrite.ReadOnly => _room.TryProbe(),
             _ => false, // a disk that failed in another way is not trusted again before a person has looked
         };

@@ -43,6 +43,7 @@ internal sealed partial class ShardWriter
     private readonly SlotTrees _trees;
     private readonly DiskRoom _room;
     private readonly long _reserve;
+    private readonly TimeProvider _time;
     private readonly WriteTally _tally;
     private readonly WriteTally _syncsAhead;
     private readonly Thread _thread;
@@ -64,7 +65,7 @@ internal sealed partial class ShardWriter
 
     public ShardWriter(Shard shard, ShardShare share, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
     {
-        (_shard, _share, _trees, _room, _reserve) = (shard, share, trees, room, reserve);
+        (_shard, _share, _trees, _room, _reserve, _time) = (shard, share, trees, room, reserve, time);
         shard.Stuck += LookAgain;
         (_tally, _syncsAhead) = (new WriteTally(time), new WriteTally(time));
         _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{share.Index}") };

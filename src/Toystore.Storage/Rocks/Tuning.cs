@@ -95,6 +95,9 @@ internal sealed class Tuning : IDisposable
     /// <summary>The memory for the records that a shard keeps at hand, in bytes.</summary>
     public long RecordBytesOfShard { get; }
 
+    /// <summary>The lock of the one shard that merges all its files to make room.</summary>
+    public Lock Reclaiming { get; } = new();
+
     /// <summary>The options for opening a database.</summary>
     public nint Database { get; }
 

@@ -1,4 +1,5 @@
 using Toystore.Storage;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Storage;
 
@@ -57,6 +58,38 @@ public sealed class FullDiskTests : IDisposable
             await store.WriteAsync(new StoreBatch().Put(StoreKey.System("stopped"), new byte[] { 1 }), Durability.Fsync, Cancel)
         );
         Assert.Equal(StoreReadStatus.Absent, await StatusAsync(store, "before"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_disk_has_room_again_soon_after_records_are_removed(bool byTombstones)
+    {
+        const int Count = 150;
+        await using (var roomy = Open(reserve: 0))
+        {
+            for (var key = 0; key < Count; key++)
+            {
+                Assert.Equal(StoreWrite.Done, await PutAsync(roomy, $"{key}", 100 << 10));
+            }
+        }
+
+        await using var store = Open(reserve: 56 << 20);
+        Assert.Equal(StoreWrite.Full, await PutAsync(store, "refused", 1));
+        for (var key = 1; key < Count; key++)
+        {
+            var batch = new StoreBatch { MakesRoom = true };
+            _ = byTombstones ? batch.Put(StoreKey.Data($"{key}"), new byte[1]) : batch.Delete(StoreKey.Data($"{key}"));
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+        }
+
+        await RedisServer.UntilAsync("there is room", () =>
+        {
+            Pass();
+            return Task.FromResult(store.State.Writable == StoreWrite.Done);
+        });
+        Assert.Equal(StoreWrite.Done, await PutAsync(store, "after", 1));
+        Assert.Equal(StoreReadStatus.Found, await StatusAsync(store, "0"));
     }
 
     [Fact]
@@ -145,6 +178,19 @@ public sealed class FullDiskTests : IDisposable
         Pass();
         Assert.Equal(StoreWrite.Done, await PutAsync(again, "after", 1));
         Assert.Equal(StoreReadStatus.Found, await StatusAsync(again, "before"));
+    }
+
+    [Fact]
+    public async Task A_store_that_had_no_room_at_all_removes_again_before_its_whole_reserve_is_free()
+    {
+        await Open(reserve: 0).DisposeAsync();
+        _disk.Fill();
+        await using var store = Open(reserve: 16 << 20);
+        _disk.Empty();
+        _disk.FillTo(12 << 20);
+        Pass();
+        Assert.Equal(StoreWrite.Done, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Fsync, Cancel));
+        Assert.Equal(StoreWrite.Full, await PutAsync(store, "refused", 1));
     }
 
     [Fact]
