@@ -131,7 +131,11 @@ internal sealed class JobRunner
         }
 
         var noRoom = _coordination.Store.Writable == StoreWrite.Full ? Errors.Of(_coordinator.Unwritable()) : null;
-        return new Round(_parts, cluster, slot, deadline ?? default) { NoRoom = noRoom }.RunAsync(batches);
+        return new Round(_parts, cluster, slot, deadline ?? default)
+        {
+            NoRoom = noRoom,
+            SeparatesRemovals = _coordinator.HasMetFullDisks,
+        }.RunAsync(batches);
     }
 
     private void Committed(CommitPlan plan)

@@ -41,11 +41,15 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
     private bool _hasStep;
+    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
 
     /// <summary>
     /// The reply to each job that does more than remove, if the disk is full; null otherwise. Such a job would fail the commit for all.
     /// </summary>
     public Reply? NoRoom { get; init; }
+
+    /// <summary>True if jobs that only remove share no commit with others, since other owners may be too full for those.</summary>
+    public bool SeparatesRemovals { get; init; }
 
     private bool IsFull => _keys.Journal.Count >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
 
@@ -162,10 +166,19 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
                 break;
             }
 
-            if (NoRoom is not null && !_keys.Journal.Skip(before).All(static change => change.NeedsNoRoom))
+            if ((NoRoom is not null || SeparatesRemovals) && _keys.Journal.Count > before)
             {
-                _keys.UndoTo(before);
-                reply = NoRoom;
+                var needsRoom = !_keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
+                if (needsRoom && NoRoom is not null)
+                {
+                    _keys.UndoTo(before);
+                    reply = NoRoom;
+                }
+                else if (needsRoom != (_needsRoom ??= needsRoom))
+                {
+                    _keys.UndoTo(before);
+                    break;
+                }
             }
 
             // Nothing is popped for a reply that cannot be sent.

@@ -23,6 +23,14 @@ internal sealed partial class Coordinator
     // The condition is never checked: it makes the records go on to another topology only as those of a conditional write do.
     private static readonly WriteOptions Stepping = Merging with { Precondition = new Precondition.Present() };
 
+    private static readonly TimeSpan FullDisksLast = TimeSpan.FromMinutes(1);
+
+    private long _fullDisksUntil = long.MinValue;
+
+    /// <summary>True if a batch has lately failed because the disks of other owners are full.</summary>
+    public bool HasMetFullDisks =>
+        Volatile.Read(ref _fullDisksUntil) is var until and not long.MinValue && parts.Time.GetTimestamp() < until;
+
     /// <summary>
     /// Writes records, and fills in their dots. Returns null if nothing was stored, since the slot has changed, or a record that the writes
     /// were made of.
@@ -76,6 +84,11 @@ internal sealed partial class Coordinator
         var own = local[0].Stored.AsTask();
         var stored = await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) ? await own : StoreWrite.Failed;
         var replies = answers.SoFar();
+        if (Array.Exists(replies, static reply => reply is PeerReply.Refused { Reason: StoreWrite.Full }))
+        {
+            Volatile.Write(ref _fullDisksUntil, Deadline.After(FullDisksLast, parts.Time).Timestamp);
+        }
+
         return stored == StoreWrite.Done || Array.Exists(replies, static reply => reply is PeerReply.Stored)
                 ? await SpreadEachAsync(request, batch, local, replies)
             : stored != StoreWrite.Failed && Array.TrueForAll(replies, HasRefused)

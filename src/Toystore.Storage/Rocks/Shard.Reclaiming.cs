@@ -12,7 +12,11 @@ internal sealed unsafe partial class Shard
     private readonly object _reclaiming = new(); // guards the three fields below
     private bool _hasRemoved;
     private bool _isReclaiming;
-    private bool _isClosing;
+    private volatile bool _isClosing;
+    private volatile bool _hasFailedToReclaim; // a pass has filled the disk to its last byte, and the next one would as well
+
+    /// <summary>Notes that the disk has its reserve again.</summary>
+    public void NoteRoom() => _hasFailedToReclaim = false;
 
     /// <summary>Notes a removal on a full disk, and has all files merged in the background. Requires the pen.</summary>
     /// <param name="stepBytes">The size of the files that one step may merge. Their room is needed a second time until it ends.</param>
@@ -22,7 +26,7 @@ internal sealed unsafe partial class Shard
         lock (_reclaiming)
         {
             _hasRemoved = true;
-            if (!_isReclaiming)
+            if (!_isReclaiming && !_hasFailedToReclaim)
             {
                 Begin(ref _isReclaiming, () => ReclaimAll(stepBytes, time));
             }
@@ -50,7 +54,7 @@ internal sealed unsafe partial class Shard
     {
         lock (_reclaiming)
         {
-            _isReclaiming = !_isClosing && !Monitor.Wait(_reclaiming, pause) && !_isClosing && _hasRemoved && Trouble is null;
+            _isReclaiming = !_isClosing && !Monitor.Wait(_reclaiming, pause) && !_isClosing && _hasRemoved && !_hasFailedToReclaim;
             _hasRemoved = false;
             return _isReclaiming;
         }
@@ -73,7 +77,7 @@ internal sealed unsafe partial class Shard
         {
             if (TryEmptyLog() && TrySetStep(stepBytes))
             {
-                Merge(null, null, MergeLastLevelIfNeeded);
+                _hasFailedToReclaim = !TryMerge(null, null, MergeLastLevelIfNeeded);
                 _ = TrySetStep(StepBytesUsual);
             }
         }

@@ -102,16 +102,8 @@ internal sealed unsafe partial class Shard
 
         try
         {
-            if (!TryEmptyLog())
-            {
-                return false;
-            }
-
-            // Merging reports no error of its own, but RocksDB counts it.
-            var errors = Property("rocksdb.background-errors");
             var (first, last) = ((byte)StoreArea.System, (byte)(StoreArea.System + 1));
-            Merge(&first, &last, MergeLastLevelToo);
-            return Property("rocksdb.background-errors") == errors;
+            return TryEmptyLog() && TryMerge(&first, &last, MergeLastLevelToo);
         }
         finally
         {
@@ -134,13 +126,15 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    // Merges the sorted files between two areas; null for no bound.
-    private void Merge(byte* first, byte* last, byte lastLevel)
+    // Merges the sorted files between two areas; null for no bound. Merging reports no error of its own, but RocksDB counts it.
+    private bool TryMerge(byte* first, byte* last, byte lastLevel)
     {
+        var errors = Property("rocksdb.background-errors");
         var options = Native.rocksdb_compactoptions_create();
         Native.rocksdb_compactoptions_set_bottommost_level_compaction(options, lastLevel);
         Native.rocksdb_compact_range_opt(_db, options, first, 1, last, 1);
         Native.rocksdb_compactoptions_destroy(options);
+        return Property("rocksdb.background-errors") == errors && !_isClosing; // closing may have cancelled it
     }
 
     // The first pass lets writes in between. The second one has little left to do, and takes each slot at one moment, so that

@@ -13,6 +13,7 @@ internal sealed partial class ShardWriter
 
         if (free >= _reserve)
         {
+            _shard.NoteRoom();
             return;
         }
 

@@ -45,13 +45,20 @@ public sealed class FullDiskTests
             Assert.Equal("2; [b c]; 0", await AskAsync(cluster, "scard {t}set; lrange {t}list 0 -1; exists {t}hash {t}string {t}other"));
         });
 
-    [Fact]
-    public void A_pop_is_not_failed_by_a_push_in_its_round() => TestCluster.Run(WithCollections, async cluster =>
+    [Theory]
+    [InlineData(-1, "OOM")]
+    [InlineData(0, "UNKNOWN")]
+    [InlineData(2, "UNKNOWN")]
+    public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy, string ofPush) =>
+        TestCluster.Run(WithCollections, async cluster =>
         {
-            await cluster.AskAsync(0, "rpush {t} a b c");
-            FillDisks(cluster);
-            var asked = ((string[])["lpop {t}", "rpush {t} d", "lpop {t}", "rpush {t} e"]).Select(request => cluster.AskAsync(0, request));
-            Assert.Equal(["a", "OOM", "b", "OOM"], await Task.WhenAll(asked));
+            await AskAsync(cluster, "rpush {t} a b c d");
+            FillDisks(cluster, but: roomy < 0 ? -1 : cluster.OwnersOf("{t}")[roomy]);
+            Assert.Equal(ofPush, await AskAsync(cluster, "rpush {t} e"));
+            var asked = ((string[])["lpop {t}", "rpush {t} f", "lpop {t}", "rpush {t} g", "lpop {t}"]).Select(request =>
+                cluster.AskAsync(0, request)
+            );
+            Assert.Equal(["a", ofPush, "b", ofPush, "c"], await Task.WhenAll(asked));
         });
 
     [Theory]
