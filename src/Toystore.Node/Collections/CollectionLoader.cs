@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -88,10 +89,16 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
             foreach (var (key, reading) in reads)
             {
-                // An element that full disks refuse must not keep the others from being popped.
-                if (await reading is var read && (read.Container ?? read.Refused) is { } container)
+                var read = await reading;
+                if (read.Container is { } container)
                 {
                     cached.Take(key, container);
+                }
+                else if (read.Refused is { } refused)
+                {
+                    // Full disks must not keep the other elements from being popped. A later read may miss this one, so it is awaited.
+                    cached.Take(key, refused);
+                    cached.AwaitsUntil = ((HybridTime[])[cached.AwaitsUntil, parts.Replica.Clock, ((VersionView)refused).Listed]).Max();
                 }
                 else
                 {

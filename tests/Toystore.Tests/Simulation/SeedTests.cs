@@ -275,6 +275,9 @@ public sealed class SeedTests
     public void A_node_that_starts_on_a_read_only_disk_may_go_by_a_floor_that_is_not_synced() => Assert.Null(Replay.Failure(21_000_974));
 
     [Fact]
+    public void A_moved_item_that_only_one_owner_had_room_for_is_awaited() => Assert.Null(Replay.Failure(21_001_190, [1, 5, 6, 16, 17]));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]
