@@ -9,7 +9,7 @@ internal sealed unsafe partial class Shard
     private const int PausesPerPass = 4; // each pass may write all files again
     private static readonly TimeSpan PauseLeast = TimeSpan.FromSeconds(1);
 
-    private readonly object _reclaiming = new(); // guards the three fields below
+    private readonly object _reclaiming = new(); // guards the two fields below
     private bool _hasRemoved;
     private bool _isReclaiming;
     private volatile bool _isClosing;

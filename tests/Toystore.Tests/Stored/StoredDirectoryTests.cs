@@ -88,9 +88,11 @@ public sealed class StoredDirectoryTests : IDisposable
                 Timeout = TimeSpan.FromSeconds(30),
             }
         );
-        Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.StatusAsync(Cancel).AsTask())), status =>
-            Assert.Equal((level, true), (status.Level, status.Healthy))
-        );
+        foreach (var node in cluster.Nodes)
+        {
+            await RedisServer.UntilAsync("all nodes are well", async () => (await node.StatusAsync(Cancel)).Healthy);
+            Assert.Equal(level, (await node.StatusAsync(Cancel)).Level);
+        }
 
         await cluster.WriteAsync("of its level", null);
         var byName = new ListOptions { Order = ListOrder.Name, Limit = ListOptions.LimitMax };

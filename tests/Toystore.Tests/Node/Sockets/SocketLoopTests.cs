@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Toystore.Node.Sockets;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node.Sockets;
 
@@ -111,7 +112,9 @@ public sealed class SocketLoopTests : IAsyncLifetime
 
         served.Abort();
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Timeout.Infinite, served.ConnectionClosed));
-        Assert.True((await output.WriteAsync(one, Cancel)).IsCompleted);
+
+        // The side that receives tells of the end, and the side that sends may end a moment later.
+        await RedisServer.UntilAsync("a flush says so", async () => (await output.WriteAsync(one, Cancel)).IsCompleted);
     }
 
     // One event tells of the bytes and of their end.
