@@ -91,8 +91,8 @@ public sealed class HostedStoreTests
         await Task.WhenAll(first.StartAsync(Cancel), second.StartAsync(Cancel));
         var (view, store) = (first.Services.GetRequiredService<IClusterView>(), first.Services.GetRequiredService<IToystore>());
         var inspection = first.Services.GetRequiredService<IClusterInspection>();
-        await RedisServer.UntilAsync("both are up", async () => (await view.StatusAsync(Cancel)).Healthy);
         var ofBoth = new ReadOptions { R = 2, Timeout = TimeSpan.FromSeconds(20) };
+        await RedisServer.UntilAsync("both answer", async () => await store.GetAsync("k", ofBoth, Cancel) is ReadOutcome.NotFound);
 
         Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(store.GetAsync("k", ofBoth, Cancel)));
         Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(view.StatusAsync(Cancel)));

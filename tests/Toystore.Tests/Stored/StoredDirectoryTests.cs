@@ -199,7 +199,12 @@ public sealed class StoredDirectoryTests : IDisposable
         public List<ToystoreNode> Nodes { get; } =
         [.. options.Select(each => new ToystoreNode(Options.Create(each), TimeProvider.System, NullLoggerFactory.Instance))];
 
-        public Task StartAsync() => Task.WhenAll(Nodes.Select(node => node.StartAsync(Cancel)));
+        // A start returns after a second, also if the node is not up by then.
+        public async Task StartAsync()
+        {
+            await Task.WhenAll(Nodes.Select(node => node.StartAsync(Cancel)));
+            await RedisServer.UntilAsync("all nodes are up", () => Task.FromResult(Nodes.TrueForAll(node => node.Problem is null)));
+        }
 
         public async Task ShowAllAsync(List<StoredKey> expected, ReadOptions options)
         {
