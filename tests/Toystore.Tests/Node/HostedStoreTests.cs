@@ -94,9 +94,14 @@ public sealed class HostedStoreTests
         var ofBoth = new ReadOptions { R = 2, Timeout = TimeSpan.FromSeconds(20) };
         await RedisServer.UntilAsync("both answer", async () => await store.GetAsync("k", ofBoth, Cancel) is ReadOutcome.NotFound);
 
-        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(store.GetAsync("k", ofBoth, Cancel)));
-        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(view.StatusAsync(Cancel)));
-        Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(inspection.CopiesAsync("k", Cancel)));
+        // An answer that is there before its caller awaits it shows nothing.
+        for (var round = 0; round < 20; round++)
+        {
+            Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(store.GetAsync("k", ofBoth, Cancel)));
+            Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(view.StatusAsync(Cancel)));
+            Assert.IsType<ReadOutcome.NotFound>(await ReadBlockingAfterAsync(inspection.CopiesAsync("k", Cancel)));
+        }
+
         await second.StopAsync(Cancel);
         await first.StopAsync(Cancel);
 
