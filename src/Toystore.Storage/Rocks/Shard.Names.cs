@@ -16,7 +16,8 @@ internal sealed unsafe partial class Shard
     private UnsavedNames _names = new();
     private bool _hasLostNames; // true once the database has refused some, which only the log can give back
     private bool _isSavingNames;
-    private volatile bool _hasNames; // false while some may be missing
+    private bool _hasNames; // false while some may be missing from the database and from the batch that is being filled
+    private volatile bool _showsNames; // true once that batch is in the database
     private bool _isMarked; // true once the database says so itself
     private byte[]? _unnamed; // where the records begin whose names may be missing; empty before the first one, null after the last
 
@@ -64,7 +65,7 @@ internal sealed unsafe partial class Shard
     [SkipLocalsInit]
     public bool TryReadNames(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int max, List<Key> names)
     {
-        if (!_hasNames)
+        if (!_showsNames)
         {
             return false;
         }
@@ -237,7 +238,7 @@ internal sealed unsafe partial class Shard
     private void LookForNames(string? manifest)
     {
         _hasNames = manifest is null || (manifest.Length > 0 && manifest == MarkedManifest());
-        (_isMarked, _unnamed) = (false, _hasNames ? null : []);
+        (_showsNames, _isMarked, _unnamed) = (_hasNames, false, _hasNames ? null : []);
     }
 
     private string? MarkedManifest()

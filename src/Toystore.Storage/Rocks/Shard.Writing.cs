@@ -175,6 +175,7 @@ internal sealed unsafe partial class Shard
             if (error.Kind == NativeErrorKind.None)
             {
                 ApplyToTable(group, share, areSaved: true);
+                _showsNames = _hasNames;
             }
 
             Records.Pause(false);

@@ -55,6 +55,29 @@ public sealed class ShardNamesTests : IDisposable
         );
     }
 
+    // The last names are on their way to the database for less than a millisecond, so the test asks without a pause, and several times.
+    [Fact]
+    public async Task No_names_are_listed_before_the_last_ones_are_written()
+    {
+        await using (var store = Open())
+        {
+            await WriteAsync(store, 1000);
+        }
+
+        for (var opening = 0; opening < 10; opening++)
+        {
+            WriteWithoutNames("key 1000", "key 7");
+            await using var again = Open();
+            IReadOnlyList<Key>? names = null;
+            while (names is null)
+            {
+                names = await again.NamesAsync(default, default, int.MaxValue, Cancel);
+            }
+
+            Assert.Equal(1000, names.Count);
+        }
+    }
+
     private RocksDbStore Open() =>
         RocksDbStore.Open(new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 }, TimeProvider.System);
 
