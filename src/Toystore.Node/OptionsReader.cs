@@ -15,7 +15,16 @@ internal static class OptionsReader
     /// Reads the options; null if any of them is wrong. Then there is a sentence for each problem, which says what would be right, and
     /// begins with the option (<c>Members[0].Peer</c>) if the problem is about a single one.
     /// </summary>
-    public static NodeSetup? Read(ToystoreOptions options, out IReadOnlyList<string> problems)
+    public static NodeSetup? Read(ToystoreOptions options, out IReadOnlyList<string> problems) => Parse(options, out problems)?.Invoke();
+
+    /// <summary>Returns the problems that <see cref="Read"/> would find, without the cost of placing all slots.</summary>
+    public static IReadOnlyList<string> Problems(ToystoreOptions options)
+    {
+        _ = Parse(options, out var problems);
+        return problems;
+    }
+
+    private static Func<NodeSetup>? Parse(ToystoreOptions options, out IReadOnlyList<string> problems)
     {
         var found = new List<string>();
         if (!Core.ClusterId.TryParse(options.ClusterId, out var cluster))
@@ -124,13 +133,14 @@ internal static class OptionsReader
 
         problems = found;
         return found.Count == 0
-            ? new NodeSetup(self, Topology.Found(cluster, members, quorums, rules))
-            {
-                Joins = options.Joins,
-                ListenPeer = listen,
-                Keys = keys,
-                Swim = swim,
-            }
+            ? () =>
+                new NodeSetup(self, Topology.Found(cluster, members, quorums, rules))
+                {
+                    Joins = options.Joins,
+                    ListenPeer = listen,
+                    Keys = keys,
+                    Swim = swim,
+                }
             : null;
     }
 

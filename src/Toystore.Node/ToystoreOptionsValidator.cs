@@ -14,7 +14,7 @@ internal sealed partial class ToystoreOptionsValidator(IServiceProvider services
     /// <inheritdoc/>
     /// <exception cref="OptionsValidationException">The options are wrong.</exception>
     public ValidateOptionsResult Validate(string? name, ToystoreOptions options) =>
-        OptionsReader.Read(options, out var problems) is null
+        OptionsReader.Problems(options) is [_, ..] problems
             ? throw new SettingsException(
                 typeof(ToystoreOptions),
                 services.GetService<ConfiguredOptions>() is { } configured ? InKeys(problems, configured) : WithHint(problems)
@@ -27,7 +27,7 @@ internal sealed partial class ToystoreOptionsValidator(IServiceProvider services
         var options = new ToystoreOptions();
         configured.Bind(options, ConfiguredOptions.Section);
         new LoneNode(services).PostConfigure(null, options);
-        _ = OptionsReader.Read(options, out var ofConfiguration);
+        var ofConfiguration = OptionsReader.Problems(options);
         return
         [
             .. problems.Select(problem =>

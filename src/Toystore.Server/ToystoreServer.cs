@@ -62,8 +62,8 @@ public static class ToystoreServer
         builder.Services.AddSingleton(DoorServices.SpacedStore);
         builder.Services.AddSingleton(services => doors.ForHttp(options, rooms, services.GetRequiredService<DoorAccess>()));
 
-        builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider(); // pages of the console do not outlive the node, so their keys need not
         builder.Services.AddToystoreConsole();
+        KeepPageKeysInMemory(builder.Services);
         if (doors.Local is { } local)
         {
             builder.Services.AddSingleton(local);
@@ -95,9 +95,23 @@ public static class ToystoreServer
             options.Loops
         ));
         var app = builder.Build();
-        app.UseToystoreConsole();
+        app.UseToystoreConsole(app.Services.GetRequiredService<HttpDoorOptions>(), isLazy: true);
         app.UseToystoreHttp();
         return app;
+    }
+
+    // Pages of the console do not outlive the node, so their keys need not. The hosted service of data protection ignores that choice: it
+    // would write a key that nothing uses into the home directory, and warn that it is not encrypted.
+    private static void KeepPageKeysInMemory(IServiceCollection services)
+    {
+        services.AddDataProtection().UseEphemeralDataProtectionProvider();
+        foreach (var hosted in services.Where(static service => service.ServiceType == typeof(IHostedService)).ToList())
+        {
+            if (hosted.ImplementationType?.Assembly == typeof(DataProtectionOptions).Assembly)
+            {
+                services.Remove(hosted);
+            }
+        }
     }
 
     private static bool HasFiles(string directory)

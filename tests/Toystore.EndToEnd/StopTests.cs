@@ -17,4 +17,19 @@ public sealed class StopTests : RealProcessTests
         );
         await node.StopAsync(Cancel);
     }
+
+    [Fact]
+    public async Task A_node_that_has_shown_its_console_leaves_no_warning_and_nothing_in_the_home_directory()
+    {
+        var home = Directory.CreateDirectory(Path.Combine(Root, "home"));
+        var node = NewCluster(new ClusterShape(1))[1];
+        node.Variables = [$"HOME={home.FullName}"];
+        await node.StartAsync(Cancel);
+        using var http = new HttpClient();
+        Assert.Contains("<html", await http.GetStringAsync(new Uri(node.Http, "/console/"), Cancel), StringComparison.Ordinal);
+        await node.StopAsync(Cancel);
+
+        Assert.Empty(home.EnumerateFileSystemInfos());
+        Assert.DoesNotContain("warn: Microsoft", node.Text, StringComparison.Ordinal);
+    }
 }

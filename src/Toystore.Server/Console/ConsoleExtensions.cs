@@ -50,26 +50,33 @@ public static class ConsoleExtensions
         return app.UseToystoreConsole(app.ApplicationServices.GetService<HttpDoorOptions>() ?? new HttpDoorOptions());
     }
 
-    /// <summary>Serves the console with options other than the application's.</summary>
-    internal static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app, HttpDoorOptions options)
+    /// <summary>
+    /// Serves the console with options other than the application's. With <paramref name="isLazy"/>, the first visitor builds its routes,
+    /// which shortens the start. That suits only an application without other routes, since all routes share one unguarded list.
+    /// </summary>
+    internal static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app, HttpDoorOptions options, bool isLazy = false)
     {
         var passage = new AccessPassage(options.Access ?? app.ApplicationServices.HostedAccess(options.TrustsClients), "console");
-
-        // The console has a pipeline of its own, so that requests for keys do not pay for the routing of pages.
-        var pages = new ApplicationBuilder(app.ApplicationServices);
-        pages.Use(ConsoleAssets.ServeAsync);
-        pages.UseStatusCodePagesWithReExecute("/not-found", createScopeForStatusCodePages: true); // browsers show nothing useful for an empty response
-        pages.UseRouting();
-        pages.UseAntiforgery();
-        pages.UseEndpoints(static endpoints => endpoints.MapRazorComponents<Document>().AddInteractiveServerRenderMode());
-        var console = pages.Build();
+        var console = isLazy ? new Lazy<RequestDelegate>(() => Pages(app.ApplicationServices)) : new(Pages(app.ApplicationServices));
         return app.Use(next =>
             context =>
                 context.Request.Path.StartsWithSegments(Prefix, out var rest) ? AdmitAsync(console, passage, context, rest) : next(context)
         );
     }
 
-    private static async Task AdmitAsync(RequestDelegate console, AccessPassage passage, HttpContext context, PathString rest)
+    // The console has a pipeline of its own, so that requests for keys do not pay for the routing of pages.
+    private static RequestDelegate Pages(IServiceProvider services)
+    {
+        var pages = new ApplicationBuilder(services);
+        pages.Use(ConsoleAssets.ServeAsync);
+        pages.UseStatusCodePagesWithReExecute("/not-found", createScopeForStatusCodePages: true); // browsers show nothing useful for an empty response
+        pages.UseRouting();
+        pages.UseAntiforgery();
+        pages.UseEndpoints(static endpoints => endpoints.MapRazorComponents<Document>().AddInteractiveServerRenderMode());
+        return pages.Build();
+    }
+
+    private static async Task AdmitAsync(Lazy<RequestDelegate> console, AccessPassage passage, HttpContext context, PathString rest)
     {
         if (ForeignPage.Sent(context.Request)) // the connection that a page opens can do everything that the page can
         {
@@ -106,7 +113,7 @@ public static class ConsoleExtensions
         }
     }
 
-    private static async Task ServeAsync(RequestDelegate console, HttpContext context, PathString rest)
+    private static async Task ServeAsync(Lazy<RequestDelegate> console, HttpContext context, PathString rest)
     {
         await Task.Yield(); // rendering a page takes long, and this may be the thread that reads the bytes of all other connections
         var others = string.Join(' ', await OtherNodes.FindAsync(context));
@@ -116,6 +123,6 @@ public static class ConsoleExtensions
             $"default-src 'self'; connect-src 'self' {others}; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'; form-action 'self'; base-uri 'self'";
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "same-origin";
-        await console(context);
+        await console.Value(context);
     }
 }
