@@ -112,7 +112,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
             Dotnet.Host,
             words,
             directory: _root,
-            environment: new KeyValuePair<string, string>("NUGET_PACKAGES", Path.Combine(_root, "packages"))
+            environment: [new("NUGET_PACKAGES", Path.Combine(_root, "packages")), Dotnet.ForBuilds]
         );
         (await command.EndAsync(TestContext.Current.CancellationToken)).Expect(0);
     }

@@ -13,6 +13,9 @@ internal static class Dotnet
     /// <summary>The command <c>dotnet</c>.</summary>
     public static string Host { get; } = Path.Combine(Root, OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet");
 
+    /// <summary>The variable for builds: the compilers end before it pays off to optimize more than their hottest methods.</summary>
+    public static KeyValuePair<string, string> ForBuilds { get; } = new("DOTNET_TC_CallCountThreshold", "0x1000");
+
     /// <summary>The command line as it was built with this test, and as ./toystore runs it.</summary>
     public static string ToystoreDll { get; } = Built("ToystoreDll");
 

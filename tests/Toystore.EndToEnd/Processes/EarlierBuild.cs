@@ -76,7 +76,7 @@ internal static class EarlierBuild
 
     private static async Task<CommandResult> EndAsync(string program, string[] words, string directory, CancellationToken cancellationToken)
     {
-        await using var command = RunningProcess.Start(program, words, directory: directory);
+        await using var command = RunningProcess.Start(program, words, directory: directory, environment: Dotnet.ForBuilds);
         return await command.EndAsync(cancellationToken, BuildPatience);
     }
 }
