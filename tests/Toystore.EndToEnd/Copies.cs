@@ -8,6 +8,7 @@ namespace Toystore.EndToEnd;
 internal static class Copies
 {
     private const int DeletedOfThem = 3; // every third
+    private const int Together = 64; // requests that arrive together cost the nodes less
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -19,7 +20,7 @@ internal static class Copies
         await Parallel.ForAsync(
             0,
             keys,
-            new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = Cancel },
+            new ParallelOptions { MaxDegreeOfParallelism = Together, CancellationToken = Cancel },
             async (i, cancellationToken) =>
             {
                 var (key, value) = ($"before/{i}", $"{i}:{new string('x', i % longest)}");
@@ -83,7 +84,7 @@ internal static class Copies
         using var client = node.Connect();
         await Parallel.ForEachAsync(
             history.KeysSince(0),
-            new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = Cancel },
+            new ParallelOptions { MaxDegreeOfParallelism = Together, CancellationToken = Cancel },
             async (key, cancellationToken) =>
             {
                 var outcome = await client.GetAsync(

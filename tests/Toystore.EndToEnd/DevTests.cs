@@ -50,7 +50,7 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
-    public async Task A_node_is_added_and_there_again_the_next_time()
+    public async Task A_node_is_added_and_the_same_cluster_is_there_again_the_next_time()
     {
         var dev = await StartAsync();
         var members = Members();
@@ -70,7 +70,8 @@ public sealed class DevTests : LocalClusterTests
         var again = await StartAsync();
         var process = ProcessOf("n6");
         Assert.True(IsAlive(process));
-        again.Interrupt();
+        Assert.Equal("value", (await ToystoreAsync("get", "key", "--node", members[4].Http)).Expect(0).Output);
+        (await ToystoreAsync("dev", "stop", "--data", Data)).Expect(0);
         (await again.EndAsync(Cancel)).Expect(0);
         Assert.False(IsAlive(process));
     }
@@ -143,34 +144,9 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
-    public async Task Nodes_end_soon_when_dev_itself_is_killed()
+    public async Task A_second_cluster_is_refused_and_the_nodes_of_the_first_end_soon_when_dev_itself_is_killed()
     {
         var dev = await StartAsync();
-        var processes = Members().Select(member => ProcessOf(member.Id)).ToList();
-
-        await dev.KillAsync();
-
-        await Patience.UntilAsync("all nodes have ended", () => !processes.Exists(IsAlive), Cancel);
-    }
-
-    [Fact]
-    public async Task The_same_cluster_is_there_again_the_next_time()
-    {
-        var first = await StartAsync();
-        (await ToystoreAsync("put", "key", "value", "--node", Members()[0].Http)).Expect(0);
-        first.Interrupt();
-        (await first.EndAsync(Cancel)).Expect(0);
-
-        await StartAsync();
-
-        Assert.Equal("value", (await ToystoreAsync("get", "key", "--node", Members()[4].Http)).Expect(0).Output);
-        (await ToystoreAsync("dev", "stop", "--data", Data)).Expect(0);
-    }
-
-    [Fact]
-    public async Task A_second_cluster_in_the_way_is_named_and_nothing_is_started()
-    {
-        await StartAsync();
 
         var second = await ToystoreAsync("dev", "--data", Path.Combine(Root, "other"), "--port-offset", $"{Offset}");
 
@@ -180,6 +156,11 @@ public sealed class DevTests : LocalClusterTests
         Assert.False(Directory.Exists(Path.Combine(Root, "other", "n1")));
         var same = await ToystoreAsync("dev", "--data", Data);
         Assert.Contains("is running", same.Expect(1).Error, StringComparison.Ordinal);
+
+        var processes = Members().Select(member => ProcessOf(member.Id)).ToList();
+        Assert.All(processes, process => Assert.True(IsAlive(process)));
+        await dev.KillAsync();
+        await Patience.UntilAsync("all nodes have ended", () => !processes.Exists(IsAlive), Cancel);
     }
 
     /// <summary>Waits until a node holds another one alive, or dead.</summary>
