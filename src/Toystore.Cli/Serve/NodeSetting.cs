@@ -57,6 +57,14 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             1 << 20,
             (options, size) => options.RecordCacheBytes = (long)size << Mebi
         ),
+        Number(
+            "disk-reserve",
+            "MIB",
+            "How much of its disk it leaves free, so that deletes can make room once it is full. [default: 256]",
+            0,
+            1 << 20,
+            (options, size) => options.FreeBytesReserve = (long)size << Mebi
+        ),
         Number("hint-limit", "MIB", "How much is kept for one owner that is away. [default: 1024]", 1, 1 << 20, (options, size) =>
             options.HintBytesMax = (long)size << Mebi
         ),

@@ -50,6 +50,10 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void The_reserve_of_the_disk_is_given_in_MiB() =>
+        Assert.Equal(4L << 30, Read(null, [], ("data", "/d"), ("disk-reserve", "4096")).Options().FreeBytesReserve);
+
+    [Fact]
     public void TLS_between_the_nodes_and_the_disk_key_are_flags_variables_or_properties()
     {
         var options = Read(
