@@ -3,13 +3,12 @@ using System.Net.Sockets;
 using Toystore.Core.Placement;
 using Toystore.Node.Membership;
 using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node.Membership;
 
 public sealed class UdpGossipTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
@@ -19,14 +18,9 @@ public sealed class UdpGossipTests
         await using var one = await OpenAsync("127.0.0.1", static (_, _) => { });
         await using var other = await OpenAsync("127.0.0.1", (from, packet) => arrived.TrySetResult((from, packet.ToArray())));
 
-        // A name is looked up beside it: packets are lost until that has ended, as packets may.
-        while (!arrived.Task.IsCompleted)
-        {
-            one.Send(new Endpoint(host, other.Bound[0].Port), "hello"u8);
-            await Task.Yield();
-        }
+        await SendUntilAsync(arrived.Task, one, new Endpoint(host, other.Bound[0].Port));
 
-        var (source, bytes) = await arrived.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        var (source, bytes) = await arrived.Task;
         Assert.Equal(new Endpoint("127.0.0.1", one.Bound[0].Port), source);
         Assert.Equal("hello"u8.ToArray(), bytes);
     }
@@ -41,13 +35,8 @@ public sealed class UdpGossipTests
             Task.FromResult(both)
         );
         await one.StartAsync(static (_, _) => { }, TestContext.Current.CancellationToken);
-        for (var sent = 0; !arrived.Task.IsCompleted && sent < 10_000; sent++)
-        {
-            one.Send(new Endpoint("two-addresses", other.Bound[0].Port), "hello"u8);
-            await Task.Yield();
-        }
 
-        await arrived.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await SendUntilAsync(arrived.Task, one, new Endpoint("two-addresses", other.Bound[0].Port));
     }
 
     [Fact]
@@ -82,6 +71,13 @@ public sealed class UdpGossipTests
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
     }
+
+    // A name is looked up in the background, and any number of packets is lost until that has ended.
+    private static Task SendUntilAsync(Task arrived, UdpGossip from, Endpoint to) => RedisServer.UntilAsync("a packet arrives", () =>
+        {
+            from.Send(to, "hello"u8);
+            return Task.FromResult(arrived.IsCompleted);
+        });
 
     private static async Task<UdpGossip> OpenAsync(string host, GossipReceiver receiver)
     {
