@@ -79,12 +79,18 @@ internal static class JobCodec
     /// <summary>Encodes replies. An error stands for one that is too large by itself; a round gives no others.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
     {
-        var bytes = new ArrayBufferWriter<byte>();
+        if (SizeBound(replies, each: 0) is var size && size > BytesMax)
+        {
+            replies = [.. replies.Select(static reply => SizeBound(reply) > BytesMax ? TooLarge : reply)];
+            size = SizeBound(replies, each: 0);
+        }
+
+        var bytes = new ArrayBufferWriter<byte>((int)size + BytesBesideWords); // growing would take thrice the memory
         var to = new ByteWriter(bytes);
         to.Count(replies.Count);
         foreach (var reply in replies)
         {
-            Write(to, SizeBound(reply) > BytesMax ? TooLarge : reply);
+            Write(to, reply);
         }
 
         return bytes.WrittenMemory;
@@ -98,23 +104,25 @@ internal static class JobCodec
         return from.IsWhole ? replies : null;
     }
 
-    /// <summary>Returns an upper bound for the length of an encoded reply, in bytes.</summary>
-    public static long SizeBound(Reply reply) =>
+    /// <summary>
+    /// Returns an upper bound for the length of an encoded reply, in bytes, with <paramref name="each"/> more for each item.
+    /// </summary>
+    public static long SizeBound(Reply reply, int each = 0) =>
         reply switch
         {
             Reply.Bulk(var bytes) => 6 + bytes.Length,
             Reply.Simple(var text) => 6 + (3L * text.Length),
             Reply.Error(var text) => 6 + (3L * text.Length),
             Reply.Verbatim(var text) => 6 + (3L * text.Length),
-            _ => 9 + SizeBound(ItemsOf(reply) ?? []),
+            _ => 9 + SizeBound(ItemsOf(reply) ?? [], each),
         };
 
-    private static long SizeBound(IReadOnlyList<Reply> items)
+    private static long SizeBound(IReadOnlyList<Reply> items, int each)
     {
         var bytes = 0L;
         for (var index = 0; index < items.Count; index++)
         {
-            bytes += SizeBound(items[index]);
+            bytes += each + SizeBound(items[index], each);
         }
 
         return bytes;

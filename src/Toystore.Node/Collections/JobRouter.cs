@@ -6,6 +6,7 @@ using Toystore.Node.Commands;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
@@ -18,6 +19,7 @@ namespace Toystore.Node.Collections;
 internal sealed class JobRouter
 {
     private const int BatchBytesMax = 4 << 20;
+    private static readonly long RepliesBytesMax = MemoryShares.OfProcess.Jobs;
     private static readonly TimeSpan LoadingMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(2);
 
@@ -66,6 +68,7 @@ internal sealed class JobRouter
 
     private static Reply[] Each(Job[] jobs, Reply reply) => [.. Enumerable.Repeat(reply, jobs.Length)];
 
+    // Returns the replies of all jobs, or of the first ones if they are large: the door limits the memory of those that it has got.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply[]> SendAsync(Slot slot, (Job Job, Deadline Deadline)[] waiting)
     {
@@ -76,7 +79,7 @@ internal sealed class JobRouter
             replies[done] = Late;
         }
 
-        while (done < replies.Length)
+        for (var gathered = 0L; done < replies.Length; )
         {
             var (jobs, bytes) = FirstOf(waiting.AsSpan(done));
             var some =
@@ -86,6 +89,11 @@ internal sealed class JobRouter
             for (var index = 0; index < some.Count; index++)
             {
                 replies[done++] = some[index];
+            }
+
+            if (done < replies.Length && (gathered += some.Sum(static reply => JobCodec.SizeBound(reply))) > RepliesBytesMax)
+            {
+                return replies[..done];
             }
 
             if (some.Count == 0)

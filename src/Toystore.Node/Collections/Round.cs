@@ -16,6 +16,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
 {
     private const int KeysMax = 100_000; // that one job may open by and by
     private const int ReplacedBytesMax = 32 << 20; // later jobs wait for the next round
+    private const int RepliesBytesMax = 4 << 20; // the later jobs of that batch do, too
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
     private static readonly Reply TooManyRuns = new Reply.Error(
@@ -161,7 +162,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         foreach (var job in batch.Jobs)
         {
             var before = _keys.Journal.Count;
-            if (IsFull || await RunAsync(job, batch.IsToDeputy) is not { } reply)
+            if (IsFull || bytes >= RepliesBytesMax || await RunAsync(job, batch.IsToDeputy) is not { } reply)
             {
                 break;
             }

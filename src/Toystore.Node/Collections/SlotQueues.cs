@@ -12,7 +12,7 @@ namespace Toystore.Node.Collections;
 /// </summary>
 /// <typeparam name="TItem">The work.</typeparam>
 /// <typeparam name="TResult">The result of an item.</typeparam>
-/// <param name="work">Works on a batch, and returns a result for each item.</param>
+/// <param name="work">Works on a batch, and returns the results of its first items, at least one. The others begin the next batch.</param>
 internal sealed class SlotQueues<TItem, TResult>(Func<Slot, TItem[], ValueTask<TResult[]>> work)
 {
     private const int BatchItemsMax = 256;
@@ -57,10 +57,32 @@ internal sealed class SlotQueues<TItem, TResult>(Func<Slot, TItem[], ValueTask<T
                 mistake = problem; // it costs this batch, and not the slot
             }
 
-            for (var index = 0; index < items.Length; index++, waiting = waiting.Next!)
+            var ended = results?.Length ?? items.Length;
+            for (var index = 0; index < ended; index++, waiting = waiting.Next!)
             {
                 waiting.End(results is null ? default! : results[index], mistake);
             }
+
+            if (ended < items.Length)
+            {
+                PutBack(slot, waiting, items.Length - ended);
+            }
+        }
+    }
+
+    private void PutBack(Slot slot, Waiting first, int count)
+    {
+        var last = first;
+        for (; count > 1; count--)
+        {
+            last = last.Next!;
+        }
+
+        lock (_lock)
+        {
+            var later = _busy[slot];
+            last.Next = later.First;
+            _busy[slot] = (first, later.Last ?? last);
         }
     }
 

@@ -12,5 +12,6 @@ internal interface IListener
     /// <param name="pattern">The pattern that matched; empty unless the listener listens to one.</param>
     /// <param name="channel">The channel to which the message was published.</param>
     /// <param name="message">The message, in memory that does not change.</param>
-    void Take(ChannelKind kind, ReadOnlyMemory<byte> pattern, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message);
+    /// <param name="sharers">The number of listeners to the same channel or pattern, which all get that memory.</param>
+    void Take(ChannelKind kind, ReadOnlyMemory<byte> pattern, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message, int sharers);
 }

@@ -125,7 +125,7 @@ internal sealed class Listeners
         {
             foreach (var listener in Listeners)
             {
-                listener.Take(kind, pattern, channel, message);
+                listener.Take(kind, pattern, channel, message, Listeners.Count);
             }
 
             return Listeners.Count;

@@ -11,6 +11,8 @@ namespace Toystore.Node.Runtime;
 /// requests of a peer that are worked on, of one connection   1/8   128 MiB     77 MiB
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
 /// collections in use                                         1/4              154 MiB
+/// backlogs of Redis clients                                  1/4              154 MiB
+/// jobs on their way to their owners, and their replies       1/48             one, in memory about six times
 /// </code>
 /// The store's <see cref="Blocks"/> and <see cref="Records"/> are outside .NET's memory, in the rest. A single value may always be
 /// larger than its share: it is let in alone.
@@ -51,6 +53,12 @@ internal readonly record struct MemoryShares(long Available)
 
     /// <summary>The memory for the collections whose commands this node runs, and the most that one of them may take.</summary>
     public long Collections => Available / 4;
+
+    /// <summary>The memory that Redis clients hold at their own pace: unfinished requests, unread replies and messages.</summary>
+    public long Backlogs => Available / 4;
+
+    /// <summary>The memory for large jobs on their way to their owners, and for the replies that one slot's queue gathers.</summary>
+    public long Jobs => Available / 48;
 
     private long Share(int part, long most) => Math.Min(Available / part, most);
 }

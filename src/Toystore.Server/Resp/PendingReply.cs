@@ -20,6 +20,9 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// <summary>True if the client wants no reply to the request.</summary>
     public bool IsSilent { get; init; }
 
+    /// <summary>True if the reply counts for the client's backlog until it is sent.</summary>
+    public bool IsCounted { get; init; }
+
     /// <summary>
     /// The sending of earlier replies, for a marker that waits for it: false once the client is gone. Null for other entries.
     /// </summary>

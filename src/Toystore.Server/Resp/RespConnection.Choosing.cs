@@ -43,12 +43,12 @@ internal sealed partial class RespConnection
     private Reply? Refuse(Command command, RespRequest request)
     {
         session.CheckedUnder = session.Caller.Permit;
-        var open = session.Transaction;
-        if (session.Caller.Refusal(command, request, open is not null) is not { } refusal)
-        {
-            return null;
-        }
+        return session.Caller.Refusal(command, request, session.Transaction is not null) is { } refusal ? Refuse(command, refusal) : null;
+    }
 
+    private Reply Refuse(Command command, Reply refusal)
+    {
+        var open = session.Transaction;
         if (command.Name == "exec")
         {
             session.Transaction = null;

@@ -106,9 +106,13 @@ internal sealed partial class RespConnection
 
         var (reply, place) = (await ReplyOfAsync(pending.Reply), default(ValuePlace));
         pending = pending with { Reply = default }; // it may hold a large value
+        var counted = MemoryOf(pending.Request) + (pending.IsCounted ? MemoryOf(reply) : 0);
         if (reply is Reply.Later && (isOpen || ((pending.Command!.Writes || pending.Command.FollowsWrites) && !_isCut)))
         {
             reply = await ReplyOfAsync(RunLate(pending.Command!, pending.Request!));
+            var late = IsJob(pending.Command) ? MemoryOf(reply) : 0;
+            session.Backlog.Add(late);
+            counted += late;
         }
 
         if (isOpen && !pending.IsSilent && IsLarge(reply))
@@ -134,7 +138,7 @@ internal sealed partial class RespConnection
         }
 
         pending.Request?.Dispose();
-
+        session.Backlog.Add(-counted);
         return isOpen;
     }
 

@@ -145,6 +145,7 @@ internal sealed partial class RespConnection(
 
             await EndPlainAsync();
             pipe.Input.AdvanceTo(buffer.Start, buffer.End);
+            CountUnfinished();
             if (_hasAnswered)
             {
                 await SendAsync();
@@ -190,8 +191,18 @@ internal sealed partial class RespConnection(
             transaction?.Claim(_claims);
         }
 
-        if (command is { IgnoresPauses: false } && !connections.MayBegin(command).IsCompleted && !await WaitAsync(command))
+        var mayBegin = !IsPaused(command) || await WaitAsync(command!);
+        if (mayBegin && !waits && BytesToWrite(command, request) is var bytes && !ValueRoom.IsSmall(bytes))
         {
+            var taking = TakeTurnAsync(command!, request, bytes);
+            var hasWaited = !taking.IsCompleted;
+            (command, problem) = await taking is { } late ? (null, late) : (command, problem);
+            mayBegin = !(hasWaited && session.HasLeft) && (!IsPaused(command) || await WaitAsync(command!));
+        }
+
+        if (!mayBegin)
+        {
+            session.IsEnding = true;
             request.Dispose(); // the client is gone or was disconnected, and may have sent something newer through another connection
             return;
         }
@@ -208,6 +219,7 @@ internal sealed partial class RespConnection(
         session.LastCommand = command?.NameOf(request) ?? session.LastCommand;
         if (waits)
         {
+            CountUnfinished();
             var later = new ValueTask<Reply>(Reply.Later.Instance);
             await QueueAsync(
                 new PendingReply(later)
@@ -234,6 +246,7 @@ internal sealed partial class RespConnection(
             : isFirst || !CanRepeat(command) ? Run(command, request)
             : _isLong ? new ValueTask<Reply>(Reply.Later.Instance)
             : UnlessLongAsync(Run(command, request), _begun + 1);
+        CountUnfinished();
         if (!running.IsCompletedSuccessfully || !isFirst || session.Subscriptions is not null)
         {
             await QueueAsync(command, request, began, isSilent, running);
@@ -259,6 +272,8 @@ internal sealed partial class RespConnection(
         }
     }
 
+    private bool IsPaused(Command? command) => command is { IgnoresPauses: false } && !connections.MayBegin(command).IsCompleted;
+
     // Waits until no pause holds the command back; false if the connection ends before.
     private async Task<bool> WaitAsync(Command command)
     {
@@ -268,7 +283,6 @@ internal sealed partial class RespConnection(
             _hasAnswered = false;
             if (!isOpen || !await connections.HoldAsync(pause, _ended.Task))
             {
-                session.IsEnding = true;
                 return false;
             }
         }
@@ -319,22 +333,28 @@ internal sealed partial class RespConnection(
         }
     }
 
-    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running) =>
-        QueueAsync(
+    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
+    {
+        var isCounted = IsJob(command);
+        running = isCounted ? CountAsync(running) : running;
+        return QueueAsync(
             request.HasRoom && command is not { Writes: false }
-                ? new PendingReply(EndAsync(command, request, began, running)) { IsSilent = isSilent }
+                ? new PendingReply(EndAsync(command, request, began, running)) { IsSilent = isSilent, IsCounted = isCounted }
                 : new PendingReply(running)
                 {
                     Command = command,
                     Request = request,
                     Began = began,
                     IsSilent = isSilent,
+                    IsCounted = isCounted,
                 }
         );
+    }
 
     private ValueTask QueueAsync(PendingReply pending)
     {
         _hasAnswered = false; // the loop that answers this entry also sends what was written before
+        session.Backlog.Add(MemoryOf(pending.Request));
         Interlocked.Increment(ref _queued);
         _begun++;
         return _pending.Writer.WriteAsync(pending, CancellationToken.None);

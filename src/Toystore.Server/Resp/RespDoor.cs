@@ -25,6 +25,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly CommandTable _commands;
     private readonly int _valueBytesMax;
     private readonly ValueRooms _rooms;
+    private readonly Backlogs _backlogs;
     private readonly DoorAccess _access;
     private readonly ILogger _logger;
     private readonly SharedBatches? _batches; // null if the store is no node
@@ -45,6 +46,7 @@ internal sealed class RespDoor : ConnectionHandler
             options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients },
             options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time)
         );
+        _backlogs = options.Backlogs ?? new Backlogs(MemoryShares.OfProcess.Backlogs, logger);
         (_store, _owners) = (store, new OwnerCommands(node));
         var version = typeof(RespDoor)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
@@ -114,6 +116,7 @@ internal sealed class RespDoor : ConnectionHandler
                 serving.End();
                 _ = _time.CreateTimer(static it => ((ConnectionContext)it!).Abort(), connection, Patience, Timeout.InfiniteTimeSpan); // for a client that does not read
             };
+            using var backlog = session.Backlog = _backlogs.Open(session.Address, () => Abort(serving, connection));
             var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
             using var closed = connection.ConnectionClosed.Register(() => serving.GiveUp(isGone: socket is { Connected: false })); // a client that closed only its side stays connected
             using var stopping = connection
@@ -125,6 +128,19 @@ internal sealed class RespDoor : ConnectionHandler
         {
             _connections.End(session);
             session.LogOut();
+        }
+    }
+
+    private static void Abort(RespConnection serving, ConnectionContext connection)
+    {
+        try
+        {
+            serving.End();
+            connection.Abort();
+        }
+        catch (Exception end) when (end is ObjectDisposedException or InvalidOperationException)
+        {
+            // the connection has ended meanwhile
         }
     }
 

@@ -15,6 +15,9 @@ public sealed record RespDoorOptions
     /// <summary>The memory for large values, if several doors share it; null for memory of the Redis door's own.</summary>
     internal ValueRooms? Rooms { get; init; }
 
+    /// <summary>The memory that all clients may hold at their own pace; null for a share of the process's.</summary>
+    internal Backlogs? Backlogs { get; init; }
+
     /// <summary>
     /// True if the application decides who can connect, so that every client may do everything. False by default: once the cluster has a
     /// user, clients have to say who they are.

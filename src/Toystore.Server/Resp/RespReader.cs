@@ -34,6 +34,9 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     /// </summary>
     public int Wanted { get; private set; }
 
+    /// <summary>The memory of the request that has begun, beyond the room that it holds, in bytes.</summary>
+    public int BytesWithoutRoom => _request.BytesWithoutRoom;
+
     /// <summary>
     /// Goes on with the argument that needs room. If there was none, the argument is read to its end, and its request is refused.
     /// </summary>

@@ -13,6 +13,7 @@ internal sealed class RespRequest : Words, IDisposable
     public const int BytesMax = 1 << 30;
 
     private const int BytesMin = 256;
+    private const int RentedBytesMax = 1 << 20; // the pool would keep larger arrays, too
     private const int SparesMax = 2048;
 
     [ThreadStatic]
@@ -23,6 +24,7 @@ internal sealed class RespRequest : Words, IDisposable
     private bool _isRented;
     private int _expected; // bytes, including the large argument that has begun
     private int _length;
+    private int _bytesWithRoom;
     private int _dropped; // bytes that were dropped after a problem
     private int[] _ends = new int[4];
 
@@ -30,6 +32,12 @@ internal sealed class RespRequest : Words, IDisposable
     /// The reason to refuse the request, although it could be parsed; null if there is none. Arguments after the problem are not kept.
     /// </summary>
     public string? Problem { get; private set; }
+
+    /// <summary>The total length of the words, in bytes.</summary>
+    public int Length => _length;
+
+    /// <summary>The memory that the request takes beyond the room that it holds, in bytes.</summary>
+    public int BytesWithoutRoom => Math.Max(0, _bytes.Length - _bytesWithRoom);
 
     /// <inheritdoc/>
     public override ReadOnlyMemory<byte> this[int index]
@@ -90,11 +98,12 @@ internal sealed class RespRequest : Words, IDisposable
     /// <summary>True if the request holds room for large arguments.</summary>
     public bool HasRoom => _places is not null;
 
-    /// <summary>Holds the room for the argument that comes next, until the request is disposed of.</summary>
+    /// <summary>Holds room until the request is disposed of. <paramref name="bytes"/> of it are for the argument that comes next.</summary>
     public void Keep(ValuePlace place, int bytes)
     {
         (_places ??= []).Add(place);
         _expected = Math.Min(BytesMax, _length + bytes);
+        _bytesWithRoom += bytes;
     }
 
     /// <summary>Adds bytes to the word that is not complete yet.</summary>
@@ -135,7 +144,7 @@ internal sealed class RespRequest : Words, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        (Count, _length, _dropped, _expected, Problem, HasReplyRoom) = (0, 0, 0, 0, null, false);
+        (Count, _length, _bytesWithRoom, _dropped, _expected, Problem, HasReplyRoom) = (0, 0, 0, 0, 0, null, false);
         if (_bytes.Length > BytesMin)
         {
             Return();
@@ -155,10 +164,9 @@ internal sealed class RespRequest : Words, IDisposable
             return;
         }
 
-        var isLarge = _expected >= needed;
-        var larger = isLarge
-            ? GC.AllocateUninitializedArray<byte>(_expected)
-            : ArrayPool<byte>.Shared.Rent((int)Math.Max(needed, Math.Min(BytesMax, 2L * _bytes.Length)));
+        var length = _expected >= needed ? _expected : (int)Math.Max(needed, Math.Min(BytesMax, 2L * _bytes.Length));
+        var isLarge = _expected >= needed || length > RentedBytesMax;
+        var larger = isLarge ? GC.AllocateUninitializedArray<byte>(length) : ArrayPool<byte>.Shared.Rent(length);
         _bytes.AsSpan(0, _length).CopyTo(larger);
         Return();
         (_bytes, _isRented) = (larger, !isLarge);

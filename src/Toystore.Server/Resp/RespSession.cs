@@ -97,6 +97,9 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
     public IKeys Keys { get; set; } = null!;
 
+    /// <summary>The memory that the client holds at its own pace.</summary>
+    public Backlogs.Backlog Backlog { get; set; } = null!;
+
     /// <summary>The request with which the client waits for elements; null while it does not.</summary>
     public Tuple<Command, WordList>? Blocked
     {

@@ -29,6 +29,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     private List<WaitingMessage> _sending = [];
     private long _bytes; // of both
     private long _sendingBytes;
+    private long _memory; // of both, with only this listener's part of messages that others get as well
+    private long _sendingMemory;
     private bool _isOver;
 
     /// <summary>The number of channels and patterns of all kinds.</summary>
@@ -91,13 +93,19 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     }
 
     /// <inheritdoc/>
-    public void Take(ChannelKind kind, ReadOnlyMemory<byte> pattern, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message)
+    public void Take(
+        ChannelKind kind,
+        ReadOnlyMemory<byte> pattern,
+        ReadOnlyMemory<byte> channel,
+        ReadOnlyMemory<byte> message,
+        int sharers
+    )
     {
         Reply[] words =
             kind == ChannelKind.Pattern
                 ? [WordOf(kind, "message"), new Reply.Bulk(pattern), new Reply.Bulk(channel), new Reply.Bulk(message)]
                 : [WordOf(kind, "message"), new Reply.Bulk(channel), new Reply.Bulk(message)];
-        Add(words, MessageBytesMin + channel.Length + message.Length);
+        Add(words, channel.Length + message.Length, sharers);
     }
 
     /// <summary>Returns what waits to be sent. The list is valid until <see cref="NoteSent"/>, which has to follow.</summary>
@@ -105,7 +113,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     {
         lock (_gate)
         {
-            (_waiting, _sending, _sendingBytes) = (_sending, _waiting, _bytes);
+            (_waiting, _sending, _sendingBytes, _sendingMemory) = (_sending, _waiting, _bytes, _memory);
             return _sending;
         }
     }
@@ -115,7 +123,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     {
         lock (_gate)
         {
-            (_bytes, _sendingBytes) = (_bytes - _sendingBytes, 0);
+            session.Backlog.Add(-_sendingMemory);
+            (_bytes, _sendingBytes, _memory, _sendingMemory) = (_bytes - _sendingBytes, 0, _memory - _sendingMemory, 0);
             _sending.Clear();
         }
     }
@@ -140,11 +149,12 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     private void Confirm(ChannelKind kind, string what, Reply name)
     {
         var count = kind == ChannelKind.Shard ? CountOf(kind) : CountOf(ChannelKind.Channel) + CountOf(ChannelKind.Pattern);
-        Add([WordOf(kind, what), name, new Reply.Integer(count)], MessageBytesMin);
+        Add([WordOf(kind, what), name, new Reply.Integer(count)], length: 0, sharers: 1);
     }
 
-    private void Add(Reply[] words, int bytes)
+    private void Add(Reply[] words, int length, int sharers)
     {
+        var memory = MessageBytesMin + (length / sharers);
         lock (_gate)
         {
             if (_isOver)
@@ -153,7 +163,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
             }
 
             _waiting.Add(new WaitingMessage(words, session.Version));
-            _bytes += bytes;
+            (_bytes, _memory) = (_bytes + MessageBytesMin + length, _memory + memory);
+            session.Backlog.Add(memory);
             if (_bytes > BytesMax)
             {
                 _isOver = true;

@@ -8,6 +8,7 @@ namespace Toystore.Server.Resp;
 internal sealed class Transaction
 {
     private const int BytesOfWord = 16;
+    private const int MemoryOfWord = 64; // beside its bytes
     private static readonly Reply Queued = new Reply.Simple("QUEUED");
 
     private readonly List<(Command Command, WordList Request)> _requests = [];
@@ -15,6 +16,9 @@ internal sealed class Transaction
 
     /// <summary>The requests, in their order.</summary>
     public IReadOnlyList<(Command Command, WordList Request)> Requests => _requests;
+
+    /// <summary>An estimate of the memory of the requests, in bytes.</summary>
+    public long Memory { get; private set; }
 
     /// <summary>True if a request was refused, so that <c>EXEC</c> will run none.</summary>
     public bool IsSpoiled { get; private set; }
@@ -77,6 +81,7 @@ internal sealed class Transaction
         if (!IsSpoiled)
         {
             _requests.Add((command, kept));
+            Memory += request.Length + (MemoryOfWord * request.Count);
         }
 
         return Queued;
@@ -85,7 +90,7 @@ internal sealed class Transaction
     /// <summary>Notes that a request was refused, and returns its error.</summary>
     public Reply Refuse(Reply problem)
     {
-        IsSpoiled = true;
+        (IsSpoiled, Memory) = (true, 0);
         _requests.Clear();
         return problem;
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
@@ -15,6 +16,9 @@ internal sealed class RawRedis : IDisposable
         _client = client;
         _stream = new BufferedStream(client.GetStream());
     }
+
+    /// <summary>The address of this client, as a node names it.</summary>
+    public string Address => $"127.0.0.1:{((IPEndPoint)_client.Client.LocalEndPoint!).Port}";
 
     public static async Task<RawRedis> ConnectAsync(int port, CancellationToken cancellationToken)
     {

@@ -72,7 +72,13 @@ public sealed class PublisherTests
     {
         public List<string> Taken { get; } = [];
 
-        public void Take(ChannelKind kind, ReadOnlyMemory<byte> pattern, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message) =>
+        public void Take(
+            ChannelKind kind,
+            ReadOnlyMemory<byte> pattern,
+            ReadOnlyMemory<byte> channel,
+            ReadOnlyMemory<byte> message,
+            int sharers
+        ) =>
             Taken.Add(
                 (pattern.IsEmpty ? "" : Encoding.UTF8.GetString(pattern.Span) + ": ")
                     + $"{Encoding.UTF8.GetString(channel.Span)} {Encoding.UTF8.GetString(message.Span)}"

@@ -25,8 +25,12 @@ internal sealed class RespServer
         IToystore? store = null,
         ToystoreNode? node = null,
         TimeProvider? time = null,
-        DoorAccess? access = null
-    ) =>
+        DoorAccess? access = null,
+        Backlogs? backlogs = null,
+        ValueRoom? jobs = null
+    )
+    {
+        var rooms = new ValueRooms(bodiesBytesMax, Time);
         _door = new RespDoor(
             store ?? Store,
             Cluster,
@@ -34,13 +38,15 @@ internal sealed class RespServer
             {
                 Self = self,
                 ValueBytesMax = valueBytesMax,
-                Rooms = new ValueRooms(bodiesBytesMax, Time),
+                Rooms = rooms with { Jobs = jobs ?? rooms.Jobs },
+                Backlogs = backlogs,
                 Access = token is null ? access : new DoorAccess([token], null, Time),
             },
             time ?? Time,
             NullLogger<RespDoor>.Instance,
             node
         );
+    }
 
     public MemoryToystore Store { get; } = new();
 

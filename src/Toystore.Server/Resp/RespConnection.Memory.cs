@@ -1,0 +1,66 @@
+using System.Runtime.CompilerServices;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Tasks;
+
+namespace Toystore.Server.Resp;
+
+/// <content>The memory of requests and replies that are large by the number of their parts, such as those of collections.</content>
+internal sealed partial class RespConnection
+{
+    private const int BytesOfItem = 48; // of memory, for the objects of an item of a reply
+
+    private static readonly Reply NoTurn = new Reply.Error(
+        "TRYAGAIN Other large writes were before this one, and it was not its turn in time. Send it again after a moment."
+    );
+
+    private long _unfinishedBytes; // as last counted
+
+    private static bool IsJob(Command? command) => command is { IsQueued: true } or { Name: "exec" };
+
+    // Counts the request that is being read and the open transaction. Each of them counts until it begins.
+    private void CountUnfinished()
+    {
+        var bytes = _reader.BytesWithoutRoom + (session.Transaction?.Memory ?? 0);
+        bytes = ValueRoom.IsSmall(bytes) ? 0 : bytes;
+        session.Backlog.Add(bytes - _unfinishedBytes);
+        _unfinishedBytes = bytes;
+    }
+
+    // Returns the length of what a request has the first owner write. It is 0 for a request that may wait for elements, and for a
+    // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile.
+    private long BytesToWrite(Command? command, RespRequest request) =>
+        command is not { Writes: true, Store: null or { WaitsFor: null } } || !IsJob(command) ? 0
+        : command.IsQueued ? request.Length
+        : session.Transaction is { SuitsQueue: false } transaction ? transaction.Memory
+        : 0;
+
+    // A job is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile, which keeps
+    // their order. Returns the error if it was not its turn in time.
+    private async ValueTask<Reply?> TakeTurnAsync(Command command, RespRequest request, long bytes)
+    {
+        if (await rooms.Jobs.TakeAsync(bytes) is { IsThere: true } turn)
+        {
+            request.Keep(turn, bytes: 0);
+            return null;
+        }
+
+        return Refuse(command, NoTurn);
+    }
+
+    // Counts a reply from its arrival on, since it may wait behind others.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Reply> CountAsync(ValueTask<Reply> running)
+    {
+        var reply = await running;
+        session.Backlog.Add(MemoryOf(reply));
+        return reply;
+    }
+
+    private long MemoryOf(Reply reply) => Counted(JobCodec.SizeBound(reply, BytesOfItem));
+
+    private long MemoryOf(RespRequest? request) => Counted(request?.BytesWithoutRoom ?? 0);
+
+    // No single reply gets its client disconnected, nor does a request that has begun. A reply from this node is not even a copy.
+    private long Counted(long bytes) => ValueRoom.IsSmall(bytes) ? 0 : Math.Min(bytes, session.Backlog.OneMax);
+}
