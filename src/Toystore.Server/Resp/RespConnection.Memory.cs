@@ -48,7 +48,9 @@ internal sealed partial class RespConnection
         return Refuse(command, NoTurn);
     }
 
-    // Counts a reply from its arrival on, since it may wait behind others.
+    // Counts the reply of a job from its arrival on, since it may wait behind others.
+    private ValueTask<Reply> CountAsync(Command? command, ValueTask<Reply> running) => IsJob(command) ? CountAsync(running) : running;
+
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply> CountAsync(ValueTask<Reply> running)
     {

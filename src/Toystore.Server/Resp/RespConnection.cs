@@ -333,23 +333,23 @@ internal sealed partial class RespConnection(
         }
     }
 
-    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
-    {
-        var isCounted = IsJob(command);
-        running = isCounted ? CountAsync(running) : running;
-        return QueueAsync(
+    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running) =>
+        QueueAsync(
             request.HasRoom && command is not { Writes: false }
-                ? new PendingReply(EndAsync(command, request, began, running)) { IsSilent = isSilent, IsCounted = isCounted }
-                : new PendingReply(running)
+                ? new PendingReply(EndAsync(command, request, began, CountAsync(command, running)))
+                {
+                    IsSilent = isSilent,
+                    IsCounted = IsJob(command),
+                }
+                : new PendingReply(CountAsync(command, running))
                 {
                     Command = command,
                     Request = request,
                     Began = began,
                     IsSilent = isSilent,
-                    IsCounted = isCounted,
+                    IsCounted = IsJob(command),
                 }
         );
-    }
 
     private ValueTask QueueAsync(PendingReply pending)
     {

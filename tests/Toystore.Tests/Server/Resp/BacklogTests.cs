@@ -174,7 +174,16 @@ public sealed class BacklogTests : IAsyncLifetime
 
         await client.SendAsync(Push(keys[0], 10));
 
-        Assert.Equal((":10", $"[{keys[0]} {Item}]"), (await client.ReplyAsync(), await waiter.ReplyAsync()));
+        try
+        {
+            Assert.Equal($"[{keys[0]} {Item}]", await waiter.ReplyAsync().WaitAsync(TimeSpan.FromSeconds(30), Cancel));
+        }
+        finally
+        {
+            waiter.Leave();
+        }
+
+        Assert.Equal(":10", await client.ReplyAsync());
     }
 
     [Fact]
