@@ -43,12 +43,10 @@ public sealed class HostedStoreTests
         Assert.IsNotType<WriteOutcome.NotDone>(outcome);
 
         // The other member may have been asked a moment before it was up, and then nobody knows: sent again it is the same write.
-        for (var retry = 0; retry < 100 && outcome is not WriteOutcome.Done; retry++)
-        {
-            outcome = await store.PutAsync("k", new Value("v"u8.ToArray()), options, Cancel);
-        }
+        await RedisServer.UntilAsync("the write is done", async () =>
+            outcome is WriteOutcome.Done || await store.PutAsync("k", new Value("v"u8.ToArray()), options, Cancel) is WriteOutcome.Done
+        );
 
-        Assert.IsType<WriteOutcome.Done>(outcome);
         await second.StopAsync(Cancel);
         await first.StopAsync(Cancel);
     }

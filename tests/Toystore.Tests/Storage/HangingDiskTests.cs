@@ -1,4 +1,5 @@
 using Toystore.Storage;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Storage;
 
@@ -31,11 +32,7 @@ public sealed class HangingDiskTests : IDisposable
                     TaskScheduler.Default
                 )
                 .Unwrap();
-            for (var i = 0; i < 1_000_000 && store.Writable == StoreWrite.Done; i++)
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                await Task.Yield();
-            }
+            await PassUntilAsync("writes are refused", () => store.Writable != StoreWrite.Done);
 
             Assert.Equal(StoreWrite.Overloaded, store.State.Writable);
             Assert.Contains("it hangs", store.State.Problem, StringComparison.Ordinal);
@@ -62,11 +59,7 @@ public sealed class HangingDiskTests : IDisposable
         try
         {
             stuck = store.RaiseAsync(2, Cancel).AsTask();
-            for (var i = 0; i < 1_000_000 && store.State.Problem is null; i++)
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                await Task.Yield();
-            }
+            await PassUntilAsync("the read is reported", () => store.State.Problem is not null);
 
             Assert.Contains("at one read", store.State.Problem, StringComparison.Ordinal);
             Assert.Equal((StoreWrite.Done, StoreWrite.Done), (store.Writable, store.State.Writable));
@@ -110,4 +103,11 @@ public sealed class HangingDiskTests : IDisposable
     }
 
     private static StoreBatch Put(string key) => new StoreBatch().Put(StoreKey.Data(key), new byte[10_000]);
+
+    // The store's thread may need any time to reach the disk.
+    private Task PassUntilAsync(string what, Func<bool> holds) => RedisServer.UntilAsync(what, () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return Task.FromResult(holds());
+        });
 }
