@@ -119,9 +119,22 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         return Answer.Bytes(context, body);
     }
 
+    // A page is in memory twice while it is sent: as elements, and as JSON.
+    private static long MemoryOf(ElementReadOutcome outcome) =>
+        outcome is ElementReadOutcome.Page page ? 2 * page.Elements.Sum(BytesOf) : 0;
+
+    private static long BytesOf(CollectionElement element) => element.Name.Length + element.Value.Length + element.Fields.Sum(BytesOf);
+
+    // A page that has to wait for room is released and read again, so that waiting requests hold no memory.
     private async ValueTask ReadAsync(HttpContext context, Key key, ElementReadOptions read)
     {
-        var outcome = await store.GetElementsAsync(key, read, context.RequestAborted);
+        ElementReadOutcome? outcome = await store.GetElementsAsync(key, read, context.RequestAborted);
+        var taking = rooms.Reads.TakeAsync(MemoryOf(outcome), cancellationToken: context.RequestAborted);
+        outcome = taking.IsCompleted ? outcome : null;
+        using var place = await taking;
+        outcome = place.IsThere
+            ? outcome ?? await store.GetElementsAsync(key, read, context.RequestAborted)
+            : new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1));
         if (outcome is not ElementReadOutcome.Page page)
         {
             await Answer.Problem(context, Problem.Of(outcome));
@@ -145,6 +158,13 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         if (!place.IsThere || await RequestBody.ReadAsync(context, _bodyBytesMax) is not { } body)
         {
             await Answer.Problem(context, place.IsThere ? Problem.TooLarge(options.ValueBytesMax) : Problem.NoRoomForBody);
+            return;
+        }
+
+        using var turn = await rooms.Jobs.TakeAsync(body.Length);
+        if (!turn.IsThere)
+        {
+            await Answer.Problem(context, Problem.NoRoomForBody);
             return;
         }
 

@@ -1,6 +1,8 @@
 using System.Text;
 using Toystore.Cli;
 using Toystore.Client;
+using Toystore.Server;
+using Toystore.Server.Http;
 using Toystore.Tests.Cli;
 
 namespace Toystore.Tests.Server.Http;
@@ -135,6 +137,43 @@ public sealed class CollectionRoutesTests : IDisposable
         await door.Put("/v1/keys/k.toystore.jsonl", Header);
         Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("export", _directory, "--node", door.Address.Authority));
         Assert.Equal("k%2Etoystore.jsonl", Path.GetFileName(Assert.Single(Directory.GetFiles(_directory))));
+    }
+
+    [Theory]
+    [InlineData(true, 200, 1)]
+    [InlineData(false, 429, 0)]
+    public async Task A_large_write_waits_for_its_turn(bool getsTurn, int status, int calls)
+    {
+        var time = new ManualTime();
+        var rooms = new ValueRooms(1_000_000, time);
+        using var others = await rooms.Jobs.TakeAsync(long.MaxValue, cancellationToken: Token);
+        await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
+        var writing = door.Put("/v1/collections/k", $$"""{"type":"list","elements":[{"value":"{{new string('v', 90_000)}}"}]}""");
+        EndWait(time, getsTurn ? others : null);
+        Assert.Equal((status, calls), ((await writing).Status, door.Store.Calls));
+    }
+
+    [Theory]
+    [InlineData(true, 200, 2)]
+    [InlineData(false, 429, 1)]
+    public async Task A_large_page_waits_for_room_and_is_read_again(bool getsRoom, int status, int calls)
+    {
+        var time = new ManualTime();
+        var rooms = new ValueRooms(1_000_000, time);
+        using var others = await rooms.Reads.TakeAsync(long.MaxValue, cancellationToken: Token);
+        await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
+        door.Store.NextElements = new ElementReadOutcome.Page(CollectionType.Set, 1, [new CollectionElement(new byte[90_000])], null);
+        var reading = door.Get("/v1/collections/k");
+        EndWait(time, getsRoom ? others : null);
+        Assert.Equal((status, calls), ((await reading).Status, door.Store.Calls));
+    }
+
+    // Waits until a request waits for room. Then it gives that room back, or lets the request's time pass if there is none to give.
+    private static void EndWait(ManualTime time, ValuePlace? room)
+    {
+        Assert.True(SpinWait.SpinUntil(() => time.Armed > 0, TimeSpan.FromSeconds(30)), "The request does not wait for room.");
+        room?.Dispose();
+        time.Advance(room is null ? TimeSpan.FromSeconds(2) : TimeSpan.Zero);
     }
 
     private static async Task<string> ItemsAsync(Door door) =>
