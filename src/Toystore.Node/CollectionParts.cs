@@ -32,7 +32,8 @@ internal sealed class CollectionParts
             _ = publisher.PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text).AsTask()
         );
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Runner));
-        copies.Replica.CollectionChanged = key => (ElementKeys.Has(key.Span) ? Cache.NoteArrival : (Action<Key>)Tidier.Note)(key);
+        (Action<Key> ofElement, Action<Key> ofHead) = (Cache.NoteArrival, Tidier.Note);
+        copies.Replica.CollectionChanged = key => (ElementKeys.Has(key.Span) ? ofElement : ofHead)(key);
     }
 
     /// <summary>The collections in this node's memory.</summary>

@@ -294,11 +294,26 @@ internal sealed partial class PeerService(
             copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since))
         );
 
+    private static bool AreDistinctIn(Slot slot, Key[] keys)
+    {
+        var seen = keys.Length > 8 ? new HashSet<Key>(keys.Length) : null; // fewer are compared faster than hashed
+        for (var index = 0; index < keys.Length; index++)
+        {
+            if (Slot.Of(keys[index]) != slot || !(seen?.Add(keys[index]) ?? !keys.AsSpan(0, index).Contains(keys[index])))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> StoreAsync(ClusterSnapshot snapshot, PeerRequest.StoreTogether together)
     {
         var (first, keys) = (together.Each[0], Array.ConvertAll(together.Each, static store => store.Key));
         var slot = Slot.Of(first.Key);
-        if (keys.Where(key => Slot.Of(key) == slot).Distinct().Count() < keys.Length)
+        if (!AreDistinctIn(slot, keys))
         {
             return new PeerReply.Failed("writes that are stored together are of different keys in one slot");
         }

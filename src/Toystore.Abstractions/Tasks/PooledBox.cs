@@ -54,12 +54,13 @@ internal abstract class PooledBox<TResult> : IValueTaskSource<TResult>, IValueTa
 }
 
 /// <summary>
-/// A box with the state machine of its method. Each method has its own pool: one box for each thread, and 256 at most that all threads
-/// share.
+/// A box with the state machine of its method. Each method has its own pool: a stack of up to 256 boxes for each thread, whose top is
+/// still in the processor's cache, and 256 more that all threads share.
 /// </summary>
 internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
     where TMachine : IAsyncStateMachine
 {
+    private const int OfThreadMax = 256;
     private const int SharedMax = 256;
     private static readonly ConcurrentQueue<PooledBox<TMachine, TResult>> Shared = new();
     private static int _sharedCount;
@@ -67,6 +68,8 @@ internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
     [ThreadStatic]
     private static PooledBox<TMachine, TResult>? _ofThread;
 
+    private PooledBox<TMachine, TResult>? _below; // in the stack of a thread
+    private int _height; // of that stack, with this box on top
     private TMachine _machine = default!;
     private ExecutionContext? _context;
 
@@ -97,9 +100,11 @@ internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
     public override void Return()
     {
         (_machine, _context) = (default!, null);
-        if (_ofThread is null)
+        ref var top = ref _ofThread;
+        if (top is not { _height: OfThreadMax })
         {
-            _ofThread = this;
+            (_below, _height) = (top, (top?._height ?? 0) + 1);
+            top = this;
         }
         else if (Interlocked.Increment(ref _sharedCount) <= SharedMax)
         {
@@ -113,9 +118,10 @@ internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
 
     private static PooledBox<TMachine, TResult> Take()
     {
-        if (_ofThread is { } own)
+        ref var top = ref _ofThread;
+        if (top is { } own)
         {
-            _ofThread = null;
+            (top, own._below) = (own._below, null);
             return own;
         }
 

@@ -41,7 +41,11 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         {
             Count(job);
             var began = parts.Time.GetTimestamp();
-            var reply = await RouteAsync(job);
+            var reply =
+                job.Keys is [var first, ..] && Slot.Of(first) is var slot && job.KeysOutside(slot) is null
+                    ? await jobs.RunAsync(slot, job)
+                    : null;
+            reply = reply is null or Reply.Needs ? await RouteAsync(job) : reply;
             parts.Foreground.Observe(began);
             return reply;
         }

@@ -44,7 +44,13 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             // The first batch must not begin once its client may have been told that its outcome is unknown.
             var until = Deadline.After(parts.Limits.TimeoutOf(bytes + (500L * (end - first))), parts.Time);
             var some = end - first == writes.Count ? writes : writes[first..end];
-            outcome = await WriteAsync(cluster, some, isStep, first == 0 ? deadline : until, until, isKnown);
+            var batch = BatchOf(some, isStep, first == 0 ? deadline : until, isKnown);
+            outcome = await coordinator.WriteTogetherAsync(cluster, batch, until);
+            for (var index = 0; index < some.Count; index++)
+            {
+                some[index].Element?.Dot = batch.Dots[index];
+            }
+
             if (outcome is not WriteOutcome.Done)
             {
                 return first == 0
@@ -86,15 +92,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
         return next;
     }
 
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> WriteAsync(
-        ClusterSnapshot cluster,
-        List<PlannedWrite> writes,
-        bool isStep,
-        Deadline toBegin,
-        Deadline toEnd,
-        Predicate<Key>? isKnown
-    )
+    private static RecordBatch BatchOf(List<PlannedWrite> writes, bool isStep, Deadline toBegin, Predicate<Key>? isKnown)
     {
         var batch = new RecordBatch(new Key[writes.Count], new ClientWrite[writes.Count], isStep, toBegin) { IsKnown = isKnown };
         for (var index = 0; index < writes.Count; index++)
@@ -102,13 +100,7 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             (batch.Keys[index], batch.Writes[index]) = writes[index];
         }
 
-        var outcome = await coordinator.WriteTogetherAsync(cluster, batch, toEnd);
-        for (var index = 0; index < writes.Count; index++)
-        {
-            writes[index].Element?.Dot = batch.Dots[index];
-        }
-
-        return outcome;
+        return batch;
     }
 
     // Elements that are left when this fails show no more, and are purged once the floor has passed (CollectionTidier).
@@ -124,7 +116,8 @@ internal sealed class Committer(CoordinationParts parts, Coordinator coordinator
             {
                 await Task.Yield();
                 var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-                if (await WriteAsync(cluster, some, isStep: false, deadline, deadline, isKnown: null) is not WriteOutcome.Done)
+                var batch = BatchOf(some, isStep: false, deadline, isKnown: null);
+                if (await coordinator.WriteTogetherAsync(cluster, batch, deadline) is not WriteOutcome.Done)
                 {
                     return;
                 }

@@ -176,8 +176,8 @@ internal sealed class JobRouter
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> RunHereAsync(ClusterSnapshot cluster, Slot slot, JobBatch batch, Deadline deadline) =>
-        await _runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline) is { } replies
-            ? new Attempt(replies)
+        _runner.Takes(slot, batch)
+            ? new Attempt(await _runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
             : Unwritable(_parts.Store.Writable, _parts.Store.State.Problem);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

@@ -42,26 +42,20 @@ internal sealed class JobRunner
         _parts = parts with { Committed = Committed };
     }
 
-    /// <summary>
-    /// Runs jobs, unless their deadline passes before. Returns the replies of the first ones; those after them have not run, and are to be
-    /// sent again. Null if nothing has run since this node's store takes no writes, and another owner's may.
-    /// </summary>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<IReadOnlyList<Reply>?> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline)
-    {
-        var stored = batch.IsLastResort ? default(Value?) : new Value(default);
-        if (!_coordinator.CanStore(stored) && _coordination.Cluster.Now.Ring.AllOwners(slot).Length > 1 && batch.IsWrite)
-        {
-            return null;
-        }
+    /// <summary>True unless the jobs write, this node's store takes no writes, and another owner's may.</summary>
+    public bool Takes(Slot slot, JobBatch batch) =>
+        !batch.IsWrite
+        || _coordinator.CanStore(batch.IsLastResort ? default(Value?) : new Value(default))
+        || _coordination.Cluster.Now.Ring.AllOwners(slot).Length <= 1;
 
-        return
-            batch.Jobs is [{ IsTransaction: false, Commands: [var request] }]
-            && NodeCommands.Awaits(request)
-            && request.TryKey(1, out var key)
-            ? await AwaitAsync(slot, key, request, new Request(batch, since, deadline))
-            : await _queues.RunAsync(slot, new Request(batch, since, deadline));
-    }
+    /// <summary>
+    /// Runs jobs that this node <see cref="Takes"/>, unless their deadline passes before. Returns the replies of the first ones; those
+    /// after them have not run, and are to be sent again.
+    /// </summary>
+    public ValueTask<IReadOnlyList<Reply>> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline) =>
+        batch.Jobs is [{ IsTransaction: false, Commands: [var request] }] && NodeCommands.Awaits(request) && request.TryKey(1, out var key)
+            ? AwaitAsync(slot, key, request, new Request(batch, since, deadline))
+            : _queues.RunAsync(slot, new Request(batch, since, deadline));
 
     /// <summary>Answers a node that has sent jobs.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -81,8 +75,8 @@ internal sealed class JobRunner
 
         try
         {
-            return await RunAsync(request.Slot, batch, since, deadline) is { } replies
-                ? new PeerReply.Ran(JobCodec.Encode(replies))
+            return Takes(request.Slot, batch)
+                ? new PeerReply.Ran(JobCodec.Encode(await RunAsync(request.Slot, batch, since, deadline)))
                 : new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
         }
         finally

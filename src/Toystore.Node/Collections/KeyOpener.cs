@@ -21,13 +21,19 @@ internal sealed class KeyOpener(
     CollectionTidier tidier
 )
 {
+    private readonly AgreedReads _agreed = new(parts);
+
     /// <summary>
     /// Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
     {
-        if (await ReadAsync(cluster, key, deadline) is not var (record, certainty))
+        var agreed = _agreed.TryBegin(cluster, key, deadline);
+        await (agreed?.Ended ?? Task.CompletedTask);
+        if (
+            (agreed?.Record is { } same ? (same, Certainty.Strict) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty)
+        )
         {
             return null;
         }

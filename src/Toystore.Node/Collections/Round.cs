@@ -37,7 +37,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
 
     private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits);
     private readonly HashSet<Key> _locked = [];
-    private readonly List<(Key Key, ValueTask<StoredKey?> Opened)> _opening = new(1);
+    private readonly Queue<(Key Key, ValueTask<StoredKey?> Opened)> _opening = new(1);
     private readonly List<(List<Reply> Replies, int Index, bool HasChanged)> _afterChange = new(1);
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
@@ -76,13 +76,17 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
                 }
             }
 
-            await FinishOpeningAsync();
+            while (_opening.TryDequeue(out var opening))
+            {
+                Open(opening.Key, await opening.Opened);
+            }
+
             for (var index = 0; index < replies.Length; index++)
             {
                 replies[index] = await RunAsync(batches[index]);
             }
 
-            isStored = _keys.Journal.Count == 0 || await CommitAsync();
+            isStored = Plan() is not { } plan || Conclude(plan, await parts.Committer.CommitAsync(cluster, plan, _hasStep, deadline));
             return replies;
         }
         finally
@@ -127,8 +131,8 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         if (await parts.Locks.AcquireAsync(own, deadline))
         {
             _locked.Add(own);
-#pragma warning disable CA2012 // FinishOpeningAsync awaits each once
-            _opening.Add((own, parts.Opener.OpenAsync(cluster, own, _keys.Now, deadline)));
+#pragma warning disable CA2012 // each is awaited once, when it leaves the queue
+            _opening.Enqueue((own, parts.Opener.OpenAsync(cluster, own, _keys.Now, deadline)));
 #pragma warning restore CA2012
         }
         else
@@ -137,23 +141,16 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         }
     }
 
-    [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask FinishOpeningAsync()
+    private void Open(Key key, StoredKey? stored)
     {
-        foreach (var (key, opened) in _opening)
+        if (stored is null)
         {
-            if (await opened is { } stored)
-            {
-                _keys.Open(stored);
-                _certainty = stored.Certainty < _certainty ? stored.Certainty : _certainty;
-            }
-            else
-            {
-                (_unopened ??= []).Add(key);
-            }
+            (_unopened ??= []).Add(key);
+            return;
         }
 
-        _opening.Clear();
+        _keys.Open(stored);
+        _certainty = stored.Certainty < _certainty ? stored.Certainty : _certainty;
     }
 
     private async ValueTask<List<Reply>> RunAsync(JobBatch batch)
@@ -269,7 +266,10 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
                 await BeginToOpenAsync(key);
             }
 
-            await FinishOpeningAsync();
+            while (_opening.TryDequeue(out var opening))
+            {
+                Open(opening.Key, await opening.Opened);
+            }
         }
     }
 
@@ -325,13 +325,22 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         }
     }
 
-    // Returns true if all is stored. Otherwise the replies that rest on a change are replaced, or taken back.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<bool> CommitAsync()
+    // Null if nothing has changed.
+    private CommitPlan? Plan()
     {
+        if (_keys.Journal.Count == 0)
+        {
+            return null;
+        }
+
         var plan = new CommitPlan(parts.Cache, parts.Random, UnixTime.From(_keys.Now), parts.Floors[slot], cluster.Topology.SinceOf(slot));
         plan.Add(_keys);
-        var outcome = await parts.Committer.CommitAsync(cluster, plan, _hasStep, deadline);
+        return plan;
+    }
+
+    // Returns true if all is stored. Otherwise the replies that rest on a change are replaced, or taken back.
+    private bool Conclude(CommitPlan plan, WriteOutcome? outcome)
+    {
         if (outcome is WriteOutcome.Done)
         {
             parts.Committed(plan);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Threading.Tasks.Sources;
 using Toystore.Core.Placement;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
@@ -115,14 +116,34 @@ internal sealed class SlotQueues<TItem, TResult>(Func<Slot, TItem[], ValueTask<T
         }
     }
 
-    private sealed class Waiting(TItem item) : TaskCompletionSource<TResult>
+    // Unlike a task, it does not send a caller that has no synchronization context to the thread pool when a socket loop completes it.
+    private sealed class Waiting(TItem item) : IValueTaskSource<TResult>
     {
+        private ManualResetValueTaskSourceCore<TResult> _source;
+
         public TItem Item => item;
 
         public Waiting? Next { get; set; }
 
-        public ValueTask<TResult> Result => new(Task);
+        public ValueTask<TResult> Result => new(this, _source.Version);
 
-        public void End(TResult result, Exception? mistake) => _ = mistake is null ? TrySetResult(result) : TrySetException(mistake);
+        public void End(TResult result, Exception? mistake)
+        {
+            if (mistake is null)
+            {
+                _source.SetResult(result);
+            }
+            else
+            {
+                _source.SetException(mistake);
+            }
+        }
+
+        public TResult GetResult(short token) => _source.GetResult(token);
+
+        public ValueTaskSourceStatus GetStatus(short token) => _source.GetStatus(token);
+
+        public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+            _source.OnCompleted(continuation, state, token, flags);
     }
 }

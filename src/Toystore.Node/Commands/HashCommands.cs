@@ -68,8 +68,13 @@ internal static class HashCommands
 
     private static Reply GetMany(Keyspace keys, Words request)
     {
-        var hash = Find(keys, request);
-        return Reply.Of(Enumerable.Range(2, request.Count - 2).Select(index => Reply.OrNull(hash?.Find(request.Word(index))?.Value)));
+        var (hash, values) = (Find(keys, request), new Reply[request.Count - 2]);
+        for (var index = 0; index < values.Length; index++)
+        {
+            values[index] = Reply.OrNull(hash?.Find(request.Word(2 + index))?.Value);
+        }
+
+        return new Reply.Array(values);
     }
 
     private static Reply Add(Keyspace keys, Words request) =>

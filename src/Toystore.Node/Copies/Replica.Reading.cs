@@ -79,7 +79,7 @@ internal sealed partial class Replica
     public bool TryReadLastValue(in StoreKey place, UnixTime now, Span<byte> into, out Range? value, out ulong digest)
     {
         (value, digest) = (null, 0);
-        if (!floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null || Known?.Knows(place.Slot) == false)
+        if (NeedsWholeRead(place))
         {
             return false;
         }
@@ -96,6 +96,27 @@ internal sealed partial class Replica
         }
 
         return RecordFormat.TryReadLastValue(place, into[..bytes], now, out value, out digest, out var flags) && flags == RecordFlags.None;
+    }
+
+    /// <summary>
+    /// Returns what <see cref="ReadAsync"/> would, if the record is small and in memory, and this node knows all of it; null otherwise.
+    /// </summary>
+    [SkipLocalsInit]
+    public Container? PeekKnown(in StoreKey place)
+    {
+        if (NeedsWholeRead(place))
+        {
+            return null;
+        }
+
+        var floor = FloorOf(place.Slot);
+        Span<byte> record = stackalloc byte[PeekBytesMax];
+        var held =
+            !Store.TryPeek(place, record, out var length) ? default(HeldContainer?)
+            : length == 0 ? Absent(floor)
+            : RecordFormat.TryDecode(place, record[..length].ToArray(), out var container, out var flags) ? Under(floor, container, flags)
+            : null;
+        return held is { Unknowing: false } known ? known.Container : null;
     }
 
     /// <summary>True if the record of a key is in memory, and its last write is the head of a collection.</summary>
@@ -206,6 +227,10 @@ internal sealed partial class Replica
         held.Under(floor.Time);
         return true;
     }
+
+    // True if a look at the record does not do: the read has to wait, or this node may once have known more of the slot.
+    private bool NeedsWholeRead(in StoreKey place) =>
+        !floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null || Known?.Knows(place.Slot) == false;
 
     private bool MayPeekToReplace(int bytes) =>
         (bytes <= PeekBytesMax || Store.Level >= ClusterLevel.OfLargeRecords) && floors.IsLoaded && Spans.Current is null;

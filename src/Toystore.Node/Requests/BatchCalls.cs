@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -25,19 +27,33 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>The number of requests.</summary>
     public int Count => _calls.Count;
 
-    /// <summary>The nodes that are asked. The fewer they are, the fewer messages.</summary>
-    public ReadOnlySpan<NodeId> Receivers => CollectionsMarshal.AsSpan(_receivers);
-
     /// <summary>True if all requests have been answered, or will not be.</summary>
     public bool AreOver => Volatile.Read(ref _underway) == 0;
 
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
+    /// <summary>True if a node answers, and knows messages with many requests.</summary>
+    public static bool Suit(PeerHealth node) => node is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
+
+    /// <summary>Returns the position of an owner that is asked already, and so costs no further message; -1 if there is none.</summary>
+    public int FirstReceiverAmong(ReadOnlySpan<NodeId> owners, OwnerSet except)
+    {
+        foreach (var receiver in CollectionsMarshal.AsSpan(_receivers))
+        {
+            if (owners.IndexOf(receiver) is >= 0 and var position && !except.Has(position))
+            {
+                return position;
+            }
+        }
+
+        return -1;
+    }
+
     /// <summary>Adds a request, which <see cref="Send"/> sends. Returns its number.</summary>
     public int Add(NodeId to, Slot slot, PeerRequest request)
     {
-        if (!Receivers.Contains(to))
+        if (!CollectionsMarshal.AsSpan(_receivers).Contains(to))
         {
             _receivers.Add(to);
         }

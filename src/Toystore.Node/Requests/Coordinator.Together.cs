@@ -75,7 +75,14 @@ internal sealed partial class Coordinator
 
         // Half of the time is left for the records one by one.
         var answers = Send(request, batch, local);
-        if (await answers.AreEnoughAsync(Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time), parts.Wheel))
+        if (!answers.AreEnough.IsCompleted)
+        {
+            parts.Wheel.Schedule(answers, Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time));
+            await answers.AreEnough;
+            parts.Wheel.Cancel(answers);
+        }
+
+        if (await answers.AreEnough)
         {
             return new WriteOutcome.Done(default, needed.Most, parts.Limits.Durability);
         }

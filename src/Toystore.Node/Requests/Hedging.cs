@@ -33,6 +33,9 @@ internal sealed class Hedging(TimeProvider time)
         }
     }
 
+    /// <summary>The time for which a batch waits for its answers. Then its requests go on one by one.</summary>
+    public TimeSpan PatienceOfBatch => Delay * 4;
+
     /// <summary>Returns the time at which a request with this deadline asks one more owner; the deadline at the latest.</summary>
     public Deadline Moment(Deadline deadline) =>
         Deadline.After(Delay, time) is var hedge && hedge.Timestamp < deadline.Timestamp ? hedge : deadline;

@@ -1,8 +1,6 @@
-using System.Runtime.CompilerServices;
 using Toystore.Core.Quorum;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
-using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
@@ -39,20 +37,6 @@ internal sealed class OwnerAnswers(OwnersNeeded needed, int owners) : WheelEntry
         {
             _decided.TrySetResult(missing == 0);
         }
-    }
-
-    /// <summary>Waits for <see cref="AreEnough"/>, and makes that false at the deadline.</summary>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<bool> AreEnoughAsync(Deadline deadline, TimerWheel wheel)
-    {
-        if (!AreEnough.IsCompleted)
-        {
-            wheel.Schedule(this, deadline);
-            await AreEnough;
-            wheel.Cancel(this);
-        }
-
-        return await AreEnough;
     }
 
     /// <summary>Returns the answers by position; null for each that is awaited.</summary>

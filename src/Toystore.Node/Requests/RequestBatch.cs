@@ -4,7 +4,6 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -30,7 +29,6 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     public const int SentValueBytesMax = 1024;
 
     private const int NoQuestion = -1;
-    private const int Patience = 4; // times the usual latency of an answer
     private const int ReadsAfterRefusal = 200; // that are not asked for in a batch, after an owner could not answer one from memory
 
     private static readonly WriteOutcome TooLate = new WriteOutcome.NotDone(
@@ -248,7 +246,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         if (_questions is { } questions)
         {
             questions.Send(deadline);
-            await questions.UntilAsync(Deadline.After(parts.Hedging.Delay * Patience, parts.Time));
+            await questions.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time));
         }
 
         if (_writes.HaveOtherOwners)
@@ -369,14 +367,11 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node)
     {
         var owners = _cluster!.Ring.Owners(slot);
-        foreach (var receiver in calls is null ? [] : calls.Receivers)
+        if (calls?.FirstReceiverAmong(owners, asked) is >= 0 and int position)
         {
-            if (owners.IndexOf(receiver) is >= 0 and var position && !asked.Has(position))
-            {
-                asked.Add(position);
-                node = receiver;
-                return true;
-            }
+            asked.Add(position);
+            node = owners[position];
+            return true;
         }
 
         var owner = parts.Choice.Pick(owners, asked);
@@ -403,7 +398,6 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         return _cluster.PositionToRead(slot) >= 0;
     }
 
-    // True if a node answers, and knows messages with many requests.
     private bool IsUp(NodeId node)
     {
         foreach (var (known, wasUp) in _peers)
@@ -414,7 +408,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             }
         }
 
-        var isUp = parts.Peers.Health(node) is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
+        var isUp = BatchCalls.Suit(parts.Peers.Health(node));
         _peers.Add((node, isUp));
         return isUp;
     }

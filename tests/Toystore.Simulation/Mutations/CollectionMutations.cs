@@ -6,6 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class CollectionMutations
 {
     private const string Plan = "src/Toystore.Node/Collections/CommitPlan.cs";
+    private const string Agreed = "src/Toystore.Node/Requests/AgreedReads.cs";
     private const string Loader = "src/Toystore.Node/Collections/CollectionLoader.cs";
     private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
@@ -38,6 +39,14 @@ internal static class CollectionMutations
                 "load-forgets-own-writes",
                 "A round's own writes count as known, although their collection was loaded before the disk showed them.",
                 new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
+            )
+            {
+                MayEscape = "tens of thousands of seeds have to pass; RoundTests has the case",
+            },
+            new(
+                "round-opens-unconfirmed",
+                "A round builds on this node's record of a key, whatever digest the other owner has.",
+                new Edit(Agreed, "&& held.Digest == own.Digest", "&& (IsPlanted || held.Digest == own.Digest)")
             ),
             new(
                 "failed-round-stays-in-memory",

@@ -2,6 +2,7 @@ using System.Text;
 using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
@@ -25,6 +26,10 @@ internal static class Asking
     /// <summary>Returns the records of elements in a batch.</summary>
     public static int Elements(this StoreBatch batch) =>
         batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span));
+
+    /// <summary>Returns the keys whose digests a message asks for.</summary>
+    public static IEnumerable<Key> Digests(this PeerRequest request) =>
+        ((request as PeerRequest.Many)?.Each ?? [request]).OfType<PeerRequest.ReadDigest>().Select(static read => read.Key);
 
     public static WordList WordsOf(string request) => Words.Of(request.Split(' ')).Kept();
 

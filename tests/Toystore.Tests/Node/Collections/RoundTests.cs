@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
@@ -129,6 +130,60 @@ public sealed class RoundTests
             }
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rounds_own_write_is_read_again_only_if_a_load_began_before_the_disk_showed_it(bool isLoaded) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a b");
+                await cluster.PassAsync(10);
+                cluster.Nodes[owners[0]].Store.HoldWrites();
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} c"));
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+                if (isLoaded)
+                {
+                    cluster.Nodes[owners[0]].Store.ReleaseWrites(count: 1);
+                    cluster.Part(owners[0]); // alone it finds the head between the two writes, and begins a load
+                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "scard {t}"));
+                    cluster.Heal();
+                }
+
+                cluster.Fabric.Sent.Clear();
+                cluster.Nodes[owners[0]].Store.ReleaseWrites();
+                await cluster.PassAsync(2000);
+                Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
+                Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
+            }
+        );
+
+    [Theory]
+    [InlineData(3, "{t}0")]
+    [InlineData(3, "{u}")]
+    [InlineData(30, "{t}20")]
+    public void A_batch_with_a_key_twice_or_of_two_slots_is_refused(int count, string last) =>
+        Run(
+            async (cluster, _) =>
+            {
+                var stores = Enumerable
+                    .Range(0, count)
+                    .Select(static index => $"{{t}}{index}")
+                    .Append(last)
+                    .Select(static key => new PeerRequest.Store(key, Container.Empty, Durability.Os, TellHigher: false, Completes: false));
+                var (from, soon) = (cluster.Nodes[0], Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+                var batch = new PeerRequest.StoreTogether([.. stores]);
+                var reply = await from.Network.CallAsync(
+                    cluster.Nodes[1].Id,
+                    from.Engine.Snapshot.Epoch,
+                    batch,
+                    soon,
+                    CancellationToken.None
+                );
+                Assert.Contains("different keys in one slot", Assert.IsType<PeerReply.Failed>(reply).Detail, StringComparison.Ordinal);
+            }
+        );
+
     [Fact]
     public void A_scan_shows_each_element_that_stays_once() =>
         Run(
@@ -166,7 +221,7 @@ public sealed class RoundTests
                 const string Source =
                     "for _, id in ipairs(redis.call('spop', KEYS[1], 10)) do redis.call('set', '{t}' .. id, 1) end return 1";
                 Assert.Equal(Reply.One, await cluster.Nodes[owners[0]].Engine.Commands.RunAsync(Words.Of("eval", Source, 1, "{t}")));
-                Assert.Equal(11, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ReadDigest));
+                Assert.Equal(11, cluster.Fabric.Sent.Sum(static sent => sent.Request.Digests().Count()));
             }
         );
 
