@@ -45,7 +45,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
                 job.Keys is [var first, ..] && Slot.Of(first) is var slot && job.KeysOutside(slot) is null
                     ? await jobs.RunAsync(slot, job)
                     : null;
-            reply = reply is null or Reply.Needs ? await RouteAsync(job) : reply;
+            reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
             parts.Foreground.Observe(began);
             return reply;
         }
@@ -124,8 +124,9 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         }
     }
 
+    // `first`: the reply to a first try in the slot of all named keys; null if there was none.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reply> RouteAsync(Job job)
+    private async ValueTask<Reply> RouteAsync(Job job, Reply? first = null)
     {
         var hasSlot = !job.Keys.IsEmpty;
         var slot = hasSlot ? Slot.Of(job.Keys[0]) : default;
@@ -150,7 +151,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         for (var tries = 0; tries < TriesMax; tries++)
         {
             job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job.IsStrict)] };
-            var reply = await jobs.RunAsync(slot, job);
+            var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
                 return reply;

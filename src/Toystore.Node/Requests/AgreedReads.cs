@@ -9,21 +9,25 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Strict reads of small records on which this node and one other owner agree, as they nearly always do. Reads that begin together ask for
-/// their digests in one message. A read that finds anything else has no result, and is left to <see cref="QuorumReader"/>. Safe to call
-/// from any thread.
+/// Strict reads where two owners are a quorum, of records of up to 1 KiB that this node has in memory. Reads that begin together ask
+/// another owner for their digests in one message. One whose digest differs or is late has no result, and is left to
+/// <see cref="QuorumReader"/>. Safe to call from any thread.
 /// </summary>
 internal sealed class AgreedReads(CoordinationParts parts)
 {
-    private readonly Lock _lock = new(); // guards _joining, and its calls until they are sent
-    private Batch? _joining;
+    private readonly Lock _lock = new(); // guards _joining, and the calls of its batches
+    private readonly List<Batch> _joining = []; // one for each context, since the caller's may be held up, and must hold up no others
 
-    /// <summary>Begins a read. Returns null if the record, its slot or its owners do not suit. The key must not change meanwhile.</summary>
+    /// <summary>
+    /// Begins a read, whose key must not change meanwhile. Returns null if the record, its slot or its owners do not suit, if the time
+    /// would not do for a second read, or if requests are traced.
+    /// </summary>
     public AgreedRead? TryBegin(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
         var slot = Slot.Of(key);
         if (
             cluster.Ring.QuorumsOf(slot).Strict.Reads != 2
+            || Spans.AreWanted
             || !cluster.Ring.IsSettled(slot)
             || cluster.PositionToRead(slot) < 0
             || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
@@ -36,16 +40,28 @@ internal sealed class AgreedReads(CoordinationParts parts)
 
         lock (_lock)
         {
-            var batch = _joining ?? new Batch(cluster, new BatchCalls(parts, cluster));
-            if (batch.Cluster != cluster || OtherOwner(batch, slot) is not { } other)
+            var batch = BatchFor(SynchronizationContext.Current ?? (object)TaskScheduler.Current, cluster);
+            if (OtherOwner(batch, slot) is not { } other)
             {
                 return null;
             }
 
-            _joining = batch;
             var number = batch.Calls.Add(other, slot, new PeerRequest.ReadDigest(key));
             return new AgreedRead(batch.Ended ??= EndAsync(batch), batch.Calls, number, own);
         }
+    }
+
+    private Batch BatchFor(object context, ClusterSnapshot cluster)
+    {
+        foreach (var batch in _joining)
+        {
+            if (batch.Context == context && ReferenceEquals(batch.Cluster, cluster))
+            {
+                return batch;
+            }
+        }
+
+        return new Batch(context, cluster, new BatchCalls(parts, cluster));
     }
 
     // Returns an owner that is likely to answer: rather one that is asked already.
@@ -64,20 +80,28 @@ internal sealed class AgreedReads(CoordinationParts parts)
             : null;
     }
 
+    // Called in the lock.
     private async Task EndAsync(Batch batch)
     {
+        _joining.Add(batch);
         await Task.Yield(); // the reads of all rounds that are ready join meanwhile
         lock (_lock)
         {
-            _joining = null;
+            _joining.Remove(batch);
         }
 
         batch.Calls.Send(Deadline.After(parts.Limits.Timeout, parts.Time));
         await batch.Calls.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time));
     }
 
-    private sealed record Batch(ClusterSnapshot Cluster, BatchCalls Calls)
+    private sealed class Batch(object context, ClusterSnapshot cluster, BatchCalls calls)
     {
+        public object Context => context;
+
+        public ClusterSnapshot Cluster => cluster;
+
+        public BatchCalls Calls => calls;
+
         public Task? Ended { get; set; }
     }
 }

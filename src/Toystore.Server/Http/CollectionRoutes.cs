@@ -119,7 +119,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         return Answer.Bytes(context, body);
     }
 
-    // A page is in memory twice while it is sent: as elements, and as JSON.
+    // A page is in memory at least twice while it is sent: as elements, and as JSON, which is longer where it escapes characters.
     private static long MemoryOf(ElementReadOutcome outcome) =>
         outcome is ElementReadOutcome.Page page ? 2 * page.Elements.Sum(BytesOf) : 0;
 

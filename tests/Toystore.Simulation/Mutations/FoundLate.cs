@@ -11,7 +11,7 @@ internal static class FoundLate
         ["accusations-are-swallowed"] = 5,
         ["actor-outlives-data"] = 3_000_137,
         ["actor-survives-restart"] = 205,
-        ["arrivals-ignored"] = 15_000_680,
+        ["arrivals-ignored"] = 15_000_725,
         ["backup-reads-no-hints"] = 19_000_001,
         ["batch-asks-for-no-last"] = 11_000_243,
         ["batch-counts-refusals"] = 11_000_008,

@@ -65,7 +65,37 @@ public sealed class OpeningTests
                 cluster.Heal();
                 cluster.Cut(2, 0);
                 cluster.Cut(2, 1);
-                Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, $"spop {key}"));
+                for (var tries = 0; tries < 3; tries++) // the first one may ask node 2, and learn that it is away
+                {
+                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, $"spop {key}"));
+                }
+            }
+        );
+
+    [Fact]
+    public void Two_owners_do_not_decide_where_three_are_a_quorum() =>
+        TestCluster.Run(new ClusterShape(Members: 5, N: 5, R: 3, W: 3) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var owners = cluster.OwnersOf("s");
+            await cluster.AskAsync(owners[0], "sadd s a");
+            await cluster.PassAsync(10);
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "scard s"));
+            Assert.Equal(2, cluster.Fabric.Sent.Sum(static sent => sent.Request.Digests().Count()));
+        });
+
+    [Fact]
+    public void A_caller_whose_context_never_runs_again_holds_up_no_other_slot() =>
+        Run(
+            async (cluster, keys) =>
+            {
+                var own = SynchronizationContext.Current;
+                SynchronizationContext.SetSynchronizationContext(new DeadContext());
+                var stuck = cluster.AskAsync(0, $"scard {keys[0]}");
+                SynchronizationContext.SetSynchronizationContext(own);
+                var others = CountsAsync(cluster, keys[1..]);
+                await cluster.PassAsync(100);
+                Assert.Equal((false, true), (stuck.IsCompleted, others.IsCompleted));
             }
         );
 
@@ -89,4 +119,9 @@ public sealed class OpeningTests
             cluster.Fabric.Sent.Clear();
             await scenario(cluster, keys);
         });
+
+    private sealed class DeadContext : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) { }
+    }
 }

@@ -265,6 +265,20 @@ public sealed class RoundTests
         );
 
     [Fact]
+    public void A_script_that_has_met_a_key_of_another_slot_does_not_run_again_after_later_commands() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                const string Source =
+                    "if redis.call('exists', KEYS[1]) == 0 then redis.call('get', 'other') end redis.call('del', KEYS[1])";
+                var script = cluster.Nodes[owners[0]].Engine.Commands.RunAsync(Words.Of("eval", Source, 1, "{t}"));
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} a"));
+                Assert.Equal(Errors.CrossSlot, await script);
+                Assert.Equal("[a]", await cluster.AskAsync(0, "smembers {t}"));
+            }
+        );
+
+    [Fact]
     public void Nothing_is_popped_for_a_reply_that_does_not_pass_between_nodes() =>
         TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
         {
