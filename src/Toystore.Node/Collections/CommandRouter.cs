@@ -41,10 +41,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         {
             Count(job);
             var began = parts.Time.GetTimestamp();
-            var reply =
-                job.Keys is [var first, ..] && Slot.Of(first) is var slot && job.KeysOutside(slot) is null
-                    ? await jobs.RunAsync(slot, job)
-                    : null;
+            var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
             reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
             parts.Foreground.Observe(began);
             return reply;
@@ -124,7 +121,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         }
     }
 
-    // `first`: the reply to a first try in the slot of all named keys; null if there was none.
+    // Fetches the keys of other slots that a job names or turns out to need. `first`: the reply to its first try, if it has had one.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply> RouteAsync(Job job, Reply? first = null)
     {

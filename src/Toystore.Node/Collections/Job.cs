@@ -44,6 +44,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
     public ReadOnlySpan<Key> Keys => CollectionsMarshal.AsSpan(Summed.Keys);
 
+    /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
+    public Slot? OnlySlot => Keys is [var first, ..] && Slot.Of(first) is var slot && KeysOutside(slot) is null ? slot : null;
+
     private Summary Summed => _summary ??= Sum();
 
     /// <summary>Returns the command that a request of a job asks for.</summary>

@@ -38,10 +38,12 @@ internal sealed class AgreedReads(CoordinationParts parts)
             return null;
         }
 
+        var asked = cluster.RemovedOf(slot);
+        asked.Add(cluster.PositionToRead(slot));
         lock (_lock)
         {
             var batch = BatchFor(SynchronizationContext.Current ?? (object)TaskScheduler.Current, cluster);
-            if (OtherOwner(batch, slot) is not { } other)
+            if (!BatchCalls.TryPick(parts, batch.Calls, cluster.Ring.Owners(slot), ref asked, out var other))
             {
                 return null;
             }
@@ -62,22 +64,6 @@ internal sealed class AgreedReads(CoordinationParts parts)
         }
 
         return new Batch(context, cluster, new BatchCalls(parts, cluster));
-    }
-
-    // Returns an owner that is likely to answer: rather one that is asked already.
-    private NodeId? OtherOwner(Batch batch, Slot slot)
-    {
-        var owners = batch.Cluster.Ring.Owners(slot);
-        var except = batch.Cluster.RemovedOf(slot);
-        except.Add(batch.Cluster.PositionToRead(slot));
-        if (batch.Calls.FirstReceiverAmong(owners, except) is >= 0 and var asked)
-        {
-            return owners[asked];
-        }
-
-        return parts.Choice.Pick(owners, except) is >= 0 and var picked && BatchCalls.Suit(parts.Peers.Health(owners[picked]))
-            ? owners[picked]
-            : null;
     }
 
     // Called in the lock.

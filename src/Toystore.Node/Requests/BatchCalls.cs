@@ -34,20 +34,28 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
     /// <summary>True if a node answers, and knows messages with many requests.</summary>
-    public static bool Suit(PeerHealth node) => node is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
+    public static bool CanReach(PeerHealth node) => node is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
 
-    /// <summary>Returns the position of an owner that is asked already, and so costs no further message; -1 if there is none.</summary>
-    public int FirstReceiverAmong(ReadOnlySpan<NodeId> owners, OwnerSet except)
+    /// <summary>
+    /// Picks an owner that is likely to answer and is not among <paramref name="asked"/>, and adds it there. One that
+    /// <paramref name="calls"/> go to already is preferred, since it costs no further message. Returns false if there is none.
+    /// </summary>
+    public static bool TryPick(CoordinationParts parts, BatchCalls? calls, ReadOnlySpan<NodeId> owners, ref OwnerSet asked, out NodeId node)
     {
-        foreach (var receiver in CollectionsMarshal.AsSpan(_receivers))
+        var position = calls?.FirstReceiverAmong(owners, asked) ?? -1;
+        if (position < 0)
         {
-            if (owners.IndexOf(receiver) is >= 0 and var position && !except.Has(position))
+            position = parts.Choice.Pick(owners, asked);
+            if (position < 0 || !CanReach(parts.Peers.Health(owners[position])))
             {
-                return position;
+                node = default;
+                return false;
             }
         }
 
-        return -1;
+        asked.Add(position);
+        node = owners[position];
+        return true;
     }
 
     /// <summary>Adds a request, which <see cref="Send"/> sends. Returns its number.</summary>
@@ -108,6 +116,19 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     {
         _isDue = true;
         SignalElsewhere();
+    }
+
+    private int FirstReceiverAmong(ReadOnlySpan<NodeId> owners, OwnerSet except)
+    {
+        foreach (var receiver in CollectionsMarshal.AsSpan(_receivers))
+        {
+            if (owners.IndexOf(receiver) is >= 0 and var position && !except.Has(position))
+            {
+                return position;
+            }
+        }
+
+        return -1;
     }
 
     // Returns the requests that travel with the first one, which are the next ones to the same node, and the epoch that they need.

@@ -363,27 +363,8 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         return true;
     }
 
-    // Picks an owner that is likely to answer, if there is one: rather one that has a part in these calls already.
-    private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node)
-    {
-        var owners = _cluster!.Ring.Owners(slot);
-        if (calls?.FirstReceiverAmong(owners, asked) is >= 0 and int position)
-        {
-            asked.Add(position);
-            node = owners[position];
-            return true;
-        }
-
-        var owner = parts.Choice.Pick(owners, asked);
-        node = owner < 0 ? default : owners[owner];
-        if (owner < 0 || !IsUp(node))
-        {
-            return false;
-        }
-
-        asked.Add(owner);
-        return true;
-    }
+    private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
+        BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
     private bool AreOthersUp(Slot slot)
     {
@@ -408,7 +389,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             }
         }
 
-        var isUp = BatchCalls.Suit(parts.Peers.Health(node));
+        var isUp = BatchCalls.CanReach(parts.Peers.Health(node));
         _peers.Add((node, isUp));
         return isUp;
     }
