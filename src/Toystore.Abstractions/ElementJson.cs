@@ -69,10 +69,14 @@ internal static class ElementJson
         return buffer.WrittenMemory;
     }
 
-    /// <summary>Writes bytes. U+0000 is legal in JSON, but many parsers end a text there, so it does not count as text.</summary>
+    /// <summary>Returns the most that <see cref="WriteBytes"/> makes of these bytes. An escaped character may take six.</summary>
+    public static long LengthBound(ReadOnlySpan<byte> bytes) =>
+        16 + (bytes.Length * (bytes.ContainsAnyExceptInRange((byte)' ', (byte)'~') && IsText(bytes) ? 6L : 2L));
+
+    /// <summary>Writes bytes, as a string if they are text.</summary>
     public static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes)
     {
-        if (Utf8.IsValid(bytes) && !bytes.Contains((byte)0))
+        if (IsText(bytes))
         {
             json.WriteStringValue(bytes);
         }
@@ -137,6 +141,9 @@ internal static class ElementJson
     /// <summary>Returns a member that an object must have, within <see cref="Read"/>.</summary>
     public static JsonElement Needed(JsonElement parent, string name) =>
         Given(parent, name) ?? throw new FormatException($"'{name}' is missing.");
+
+    // U+0000 is legal in JSON, but many parsers end a text there.
+    private static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
 
     private static void WriteAll(Utf8JsonWriter json, string name, IReadOnlyList<CollectionElement> all, CollectionType type, bool isRaw)
     {

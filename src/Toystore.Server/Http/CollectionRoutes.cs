@@ -119,11 +119,13 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         return Answer.Bytes(context, body);
     }
 
-    // A page is in memory at least twice while it is sent: as elements, and as JSON, which is longer where it escapes characters.
-    private static long MemoryOf(ElementReadOutcome outcome) =>
-        outcome is ElementReadOutcome.Page page ? 2 * page.Elements.Sum(BytesOf) : 0;
+    // A page is in memory twice while it is sent: as elements, and as JSON.
+    private static long MemoryOf(ElementReadOutcome outcome) => outcome is ElementReadOutcome.Page page ? page.Elements.Sum(MemoryOf) : 0;
 
-    private static long BytesOf(CollectionElement element) => element.Name.Length + element.Value.Length + element.Fields.Sum(BytesOf);
+    private static long MemoryOf(CollectionElement element) =>
+        MemoryOf(element.Name.Span) + MemoryOf(element.Value.Span) + element.Fields.Sum(MemoryOf);
+
+    private static long MemoryOf(ReadOnlySpan<byte> bytes) => bytes.Length + ElementJson.LengthBound(bytes);
 
     // A page that has to wait for room is released and read again, so that waiting requests hold no memory.
     private async ValueTask ReadAsync(HttpContext context, Key key, ElementReadOptions read)
