@@ -43,6 +43,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     private readonly HashSet<int> _replaced = [];
     private readonly HashSet<int> _retired = [];
     private readonly Dictionary<(int Node, int Row), ulong[]> _floors = [];
+    private readonly HashSet<(int Node, int Row)> _damagedFloors = []; // until their record is written again
 
     /// <summary>Hears of every hint that its holder has removed: what it held last.</summary>
     public Action<int, StoreKey, Container>? HintRemoved { get; set; }
@@ -228,6 +229,17 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         DiskChanged(node, DiskLoss.Garbled);
     }
 
+    /// <summary>
+    /// Notes damage to a record, if it has floors. A process that has read it before goes on with those; the next one has lost them.
+    /// </summary>
+    public void NoteDamageToFloors(int node, StoreKey place)
+    {
+        if (FloorRows.TryGetValue(place, out var row))
+        {
+            _damagedFloors.Add((node, row));
+        }
+    }
+
     /// <summary>A disk changed from outside: looks what is on it now.</summary>
     public void DiskChanged(int node, DiskLoss how)
     {
@@ -356,8 +368,18 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
 
         var bytes = cluster.OnDisk(node, place, synced: true);
         var after = new ulong[FloorRecords.SlotsOfARow];
-        FloorRecords.TryRead(row, bytes.IsEmpty ? default : new StoreRead(StoreReadStatus.Found, bytes), after);
+        var isReadable = FloorRecords.TryRead(row, bytes.IsEmpty ? default : new StoreRead(StoreReadStatus.Found, bytes), after);
+        if (!isReadable && _damagedFloors.Contains((node, row)))
+        {
+            return;
+        }
+
         var before = _floors.GetValueOrDefault((node, row)) ?? new ulong[FloorRecords.SlotsOfARow];
+        if (_damagedFloors.Remove((node, row)))
+        {
+            Array.Fill(before, FloorRecords.Lost);
+        }
+
         _floors[(node, row)] = after;
         FloorsMoved?.Invoke(node, row, before, after);
     }

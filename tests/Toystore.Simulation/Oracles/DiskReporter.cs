@@ -17,6 +17,10 @@ internal sealed class DiskReporter(OracleSet oracles, int node) : IDiskWatch
         {
             oracles.Damaged(node, key.Key);
         }
+        else
+        {
+            oracles.History.Ledger.NoteDamageToFloors(node, key);
+        }
     }
 
     public void Replaced(SimulatedDisk disk) => oracles.DiskChanged(node, disk.IsEmpty ? DiskLoss.Wiped : DiskLoss.RolledBack);

@@ -16,9 +16,9 @@ namespace Toystore.Simulation.Oracles;
 /// What a floor says (docs/protocols/floors.md): every owner holds on its platter, or knows to be replaced, every write up to it. Looked at
 /// on the disks at the moment at which a floor rises there, of those writes that were acknowledged or that some owner still shows; the
 /// owner that takes the floor is judged by what it held before. One whose disk has lost the write is excused, but not for taking the floor
-/// before it has been given back what others still show. A floor never goes back but with its disk, or to nothing where its owner is none
-/// any more, and no node believes in one that its disk has not. And in the end, when nobody writes any more, floors pass everything: no
-/// tombstone is left, and nothing in a context but what names a version.
+/// before it has been given back what others still show. A floor never goes back but with its disk or its record, or to nothing where
+/// its owner is none any more, and no node believes in one that its disk has not. And in the end, when nobody writes any more, floors pass
+/// everything: no tombstone is left, and nothing in a context but what names a version.
 /// </summary>
 internal sealed class Floors : IOracle
 {
