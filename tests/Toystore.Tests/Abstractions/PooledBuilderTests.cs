@@ -93,6 +93,35 @@ public sealed class PooledBuilderTests
         await Task.Run(() => Assert.True(ended.Wait(TimeSpan.FromMinutes(1))), TestContext.Current.CancellationToken);
     }
 
+    // A thread keeps 256 boxes of a method, and all threads share 256 more.
+    [Theory]
+    [InlineData(512, false)]
+    [InlineData(513, true)]
+    public void Calls_that_wait_at_the_same_time_reuse_a_bounded_number_of_boxes(int calls, bool allocates)
+    {
+        var (gate, pending, allocated) = (new Gate(), new List<ValueTask>(calls), 0L);
+        for (var round = 0; round < 3; round++)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            while (pending.Count < calls)
+            {
+#pragma warning disable CA2012 // each is asked for its result once, when it has ended
+                pending.Add(PassAsync(gate));
+#pragma warning restore CA2012
+            }
+
+            allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            gate.Open();
+            pending.ForEach(static call => call.GetAwaiter().GetResult());
+            pending.Clear();
+        }
+
+        Assert.Equal(allocates, allocated > 0);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private static async ValueTask PassAsync(Gate gate) => await gate;
+
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private static async ValueTask<int> ResultAsync(int result, int waits)
     {
@@ -143,5 +172,27 @@ public sealed class PooledBuilderTests
         await Task.Yield();
         await ResultAsync(1, 1);
         ended.Signal();
+    }
+
+    // Resumes all who await it on the thread that opens it.
+    private sealed class Gate : INotifyCompletion
+    {
+        private readonly List<Action> _waiting = [];
+
+        public bool IsCompleted { get; private set; }
+
+        public Gate GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => _waiting.Add(continuation);
+
+        public void GetResult() => Assert.True(IsCompleted);
+
+        public void Open()
+        {
+            IsCompleted = true;
+            _waiting.ForEach(static resume => resume());
+            _waiting.Clear();
+            IsCompleted = false;
+        }
     }
 }

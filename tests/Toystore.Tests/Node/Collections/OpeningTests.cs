@@ -1,5 +1,8 @@
 using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -63,12 +66,8 @@ public sealed class OpeningTests
                 Assert.Equal("1", await cluster.AskAsync(2, $"sadd {key} a"));
                 await cluster.Nodes[loser].Store.CorruptAsync(key);
                 cluster.Heal();
-                cluster.Cut(2, 0);
-                cluster.Cut(2, 1);
-                for (var tries = 0; tries < 3; tries++) // the first one may ask node 2, and learn that it is away
-                {
-                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, $"spop {key}"));
-                }
+                cluster.Part(2);
+                Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, $"spop {key}"));
             }
         );
 
@@ -82,6 +81,47 @@ public sealed class OpeningTests
             cluster.Fabric.Sent.Clear();
             Assert.Equal("1", await cluster.AskAsync(owners[0], "scard s"));
             Assert.Equal(2, cluster.Fabric.Sent.Sum(static sent => sent.Request.Digests().Count()));
+        });
+
+    [Fact]
+    public void What_a_round_finds_in_a_slot_that_moves_is_with_the_new_owners_first() =>
+        TestCluster.Run(new ClusterShape(Members: 5) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners is [< 3, >= 3, >= 3]);
+            var stays = cluster.OwnersOf(key)[0];
+            Assert.Equal("1", await cluster.AskAsync(stays, $"incr {key}"));
+            await cluster.PassAsync(10);
+            cluster.FollowAll(Leaving(cluster, 3, 4));
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal("[1]", await cluster.ExecAsync(stays, $"get {key}"));
+            Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store store && store.Key == key);
+        });
+
+    // The node may have dropped its copy since then, and the other owner may not have heard of the change.
+    [Fact]
+    public void A_round_reads_no_further_key_once_its_slot_has_changed() =>
+        TestCluster.Run(new ClusterShape(Members: 4) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners[0] == 0 && owners.Contains(3));
+            var (unnamed, leaving) = ((Key)$"{{{key}}}unnamed", Leaving(cluster, 3));
+            await cluster.PassAsync(1000);
+            cluster.Fabric.Sent.Clear();
+            cluster.Link(0, 1).Rule =
+                cluster.Link(0, 2).Rule =
+                cluster.Link(0, 3).Rule =
+                    request =>
+                    {
+                        if (request.Digests().Contains(key) && cluster.Nodes[0].Engine.Snapshot.Epoch != leaving.Epoch)
+                        {
+                            cluster.Follow(leaving, [0]);
+                        }
+
+                        return Passage.Deliver;
+                    };
+            var script = Words.Of("eval", $"return redis.call('exists', '{unnamed}')", 1, key);
+            Assert.Equal(Reply.Of(0), await cluster.Nodes[0].Engine.Commands.RunAsync(script));
+            var asked = cluster.Fabric.Sent.Where(sent => sent.Request.Digests().Contains(unnamed));
+            Assert.Equal([leaving.Epoch], asked.Select(static sent => sent.Epoch).Distinct());
         });
 
     [Fact]
@@ -101,6 +141,15 @@ public sealed class OpeningTests
 
     private static Task<string[]> CountsAsync(TestCluster cluster, Key[] keys) =>
         Task.WhenAll(Array.ConvertAll(keys, key => cluster.AskAsync(0, $"scard {key}")));
+
+    // Returns the topology in which the slots of these nodes have begun to move.
+    private static Topology Leaving(TestCluster cluster, params int[] nodes)
+    {
+        var wanted = cluster
+            .Nodes[0]
+            .Engine.Snapshot.Topology.After([.. nodes.Select(node => new TopologyChange.Leave(cluster.Nodes[node].Id))]);
+        return wanted.Step(wanted.Nothing())!;
+    }
 
     // The keys hold sets of one member, and node 0 is their first owner.
     private static void Run(Func<TestCluster, Key[], Task> scenario) =>

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 
@@ -33,4 +34,27 @@ public sealed class SlotQueuesTests
 
         Assert.Equal(["1", "234", "345", "45", "56", "6"], batches);
     }
+
+    // A socket loop is a synchronization context, and the job of a peer has none.
+    [Fact]
+    public void A_caller_without_a_context_resumes_on_the_thread_that_ends_its_batch()
+    {
+        var results = Channel.CreateUnbounded<int[]>(new UnboundedChannelOptions { AllowSynchronousContinuations = true });
+        var queues = new SlotQueues<int, int>((_, _) => results.Reader.ReadAsync());
+        var (own, resumedOn) = (SynchronizationContext.Current, 0);
+        SynchronizationContext.SetSynchronizationContext(null);
+        _ = RunAsync();
+        SynchronizationContext.SetSynchronizationContext(new LoopContext());
+        results.Writer.TryWrite([1]);
+        SynchronizationContext.SetSynchronizationContext(own);
+        Assert.Equal(Environment.CurrentManagedThreadId, resumedOn);
+
+        async Task RunAsync()
+        {
+            await queues.RunAsync(new Slot(7), 1);
+            resumedOn = Environment.CurrentManagedThreadId;
+        }
+    }
+
+    private sealed class LoopContext : SynchronizationContext;
 }

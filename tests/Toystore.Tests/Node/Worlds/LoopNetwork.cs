@@ -13,7 +13,7 @@ internal sealed class LoopFabric(TimeProvider time)
     private readonly Dictionary<NodeId, LoopNetwork> _listening = [];
 
     /// <summary>Every request that anybody sent, but for what nodes ask one another all the time.</summary>
-    public List<(NodeId From, NodeId To, PeerRequest Request)> Sent { get; } = [];
+    public List<(NodeId From, NodeId To, PeerRequest Request, Epoch Epoch)> Sent { get; } = [];
 
     /// <summary>What handlers threw: nothing, if all is well.</summary>
     public List<Exception> Failures { get; } = [];
@@ -99,7 +99,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         Assert.NotEqual(self, to);
         if (request is not PeerRequest.Rounds)
         {
-            fabric.Sent.Add((self, to, request));
+            fabric.Sent.Add((self, to, request, epoch));
         }
 
         var link = fabric[self, to];

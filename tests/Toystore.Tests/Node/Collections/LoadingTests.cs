@@ -1,0 +1,128 @@
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+using static Toystore.Tests.Node.Collections.ThreeOwners;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>How a first owner brings a collection into memory whole, after it has missed or lost records.</summary>
+public sealed class LoadingTests
+{
+    [Fact]
+    public void A_first_owner_that_was_away_fetches_what_it_missed_before_it_answers() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "rpush {t} a b c");
+                await cluster.PassAsync(10);
+                cluster.Part(owners[0]);
+                Assert.Equal(["a", "3"], [await cluster.AskAsync(owners[1], "lpop {t}"), await cluster.AskAsync(owners[2], "rpush {t} d")]);
+                cluster.Heal();
+                Assert.Equal("[b c d]", await cluster.AskAsync(owners[0], "lpop {t} 5"));
+            }
+        );
+
+    [Fact]
+    public void An_element_that_all_disks_list_is_shown_before_its_arrival_is_noted() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await MissAsync(cluster, owners);
+                var batch = new StoreBatch().Put(Added, await RecordAsync(cluster, owners[1]));
+                await cluster.Nodes[owners[0]].Store.Kept.WriteAsync(batch, Durability.Fsync, CancellationToken.None);
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void Owners_whose_disks_list_more_slowly_than_a_request_may_take_are_waited_for() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await MissAsync(cluster, owners);
+                cluster.Link(owners[1], owners[0]).Rule = cluster.Link(owners[2], owners[0]).Rule = static _ => Passage.Refuse; // no hints
+                cluster.Link(owners[0], owners[1]).Rule = cluster.Link(owners[0], owners[2]).Rule = static request =>
+                    request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver; // and no exchanges
+                cluster.Nodes[owners[1]].Store.Naming = cluster.Nodes[owners[2]].Store.Naming = () => cluster.PassAsync(3000);
+                Assert.Equal("2", await cluster.AskAsync(owners[0], "scard {t}"));
+            }
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rounds_own_write_is_read_again_only_if_a_load_began_before_the_disk_showed_it(bool isLoaded) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a b");
+                await cluster.PassAsync(10);
+                cluster.Nodes[owners[0]].Store.HoldWrites();
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} c"));
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+                if (isLoaded)
+                {
+                    cluster.Nodes[owners[0]].Store.ReleaseWrites(count: 1);
+                    cluster.Part(owners[0]); // alone it finds the head between the two writes, and begins a load
+                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "scard {t}"));
+                    cluster.Heal();
+                }
+
+                cluster.Fabric.Sent.Clear();
+                cluster.Nodes[owners[0]].Store.ReleaseWrites();
+                await cluster.PassAsync(2000);
+                Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
+                Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
+            }
+        );
+
+    [Fact]
+    public void A_damaged_element_is_read_from_the_other_owners() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "hset {t} a 1 b 2");
+                await cluster.StopAsync(owners[0]);
+                await cluster.StartAsync(owners[0]);
+                await cluster.Nodes[owners[0]].Store.CorruptAsync(new ElementRecords("{t}").KeyOf(new Element("a"u8, default)));
+                await cluster.PassAsync(10);
+                Assert.Equal("[a=1 b=2]", await cluster.AskAsync(owners[0], "hgetall {t}"));
+            }
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_large_collection_is_loaded_by_a_scan_of_its_slot_unless_a_block_is_damaged(bool isDamaged) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} b {Members(7000)}");
+                await cluster.AskAsync(0, "sadd {t}other x y");
+                await cluster.StopAsync(owners[0]);
+                await cluster.StartAsync(owners[0]);
+                await cluster.PassAsync(10);
+                var (store, listings) = (cluster.Nodes[owners[0]].Store, 0);
+                store.Naming = () => Task.FromResult(listings++);
+                if (isDamaged)
+                {
+                    store.SpoilBlockOf(Added.Key);
+                }
+
+                Assert.Equal("7001", await cluster.AskAsync(owners[0], "scard {t}"));
+                Assert.Equal(isDamaged, listings > 1);
+            }
+        );
+
+    // The first owner has the set in memory, and misses its second member.
+    private static async Task MissAsync(TestCluster cluster, int[] owners)
+    {
+        await cluster.AskAsync(0, "sadd {t} a");
+        await cluster.PassAsync(10);
+        cluster.Part(owners[0]);
+        Assert.Equal("1", await cluster.AskAsync(owners[1], "sadd {t} b"));
+        cluster.Heal();
+    }
+}

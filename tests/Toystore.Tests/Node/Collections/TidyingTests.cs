@@ -1,0 +1,43 @@
+using static Toystore.Tests.Node.Collections.ThreeOwners;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>What is left of a collection that has ended.</summary>
+public sealed class TidyingTests
+{
+    [Theory]
+    [InlineData("del")]
+    [InlineData("expire")]
+    [InlineData("plain delete")]
+    public void Nothing_of_a_collection_is_left_on_any_disk_once_the_floor_has_passed_its_end(string end) =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, $"sadd {{t}} {Members(1200)}");
+                if (end == "plain delete")
+                {
+                    Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("{t}"));
+                }
+                else
+                {
+                    Assert.Equal("1", await cluster.AskAsync(1, end == "del" ? "del {t}" : "expire {t} 1"));
+                }
+
+                await cluster.PassAsync(600_000);
+                Assert.Equal((0, 0, 0), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            }
+        );
+
+    [Fact]
+    public void A_collection_begins_empty_where_one_was_deleted_by_its_key_alone() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a b");
+                Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("{t}"));
+                Assert.Equal("1", await cluster.AskAsync(2, "sadd {t} b"));
+                await cluster.PassAsync(600_000);
+                Assert.Equal(("[b]", 2), (await cluster.AskAsync(0, "smembers {t}"), await cluster.RecordsAsync(0)));
+            }
+        );
+}
