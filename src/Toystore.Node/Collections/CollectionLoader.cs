@@ -104,6 +104,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 {
                     failed++;
                     left.Enqueue(key);
+                    continue;
+                }
+
+                // What only this node's disk has will reach the other owners without ever arriving here.
+                if (read.LacksOwnCopy)
+                {
+                    cached.NoteArrival(key);
                 }
             }
 

@@ -29,6 +29,9 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>True if this node was left out because it holds more than the others. No step can build on such a read.</summary>
     public bool IsBehindOwn { get; init; }
+
+    /// <summary>True if this node is an owner, and the others have decided without its copy, which may hold more.</summary>
+    public bool LacksOwnCopy { get; init; }
 }
 
 /// <summary>
@@ -178,7 +181,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
 
                         return cluster.Topology.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)
                             ? gathering.Reading()
-                            : await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline);
+                            : gathering.WithOwnPart(await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline));
                     case ReadState.NeedsRepair:
                         parts.Counters.CountReadRepair();
                         var lacking = gathering.Unknowing();
@@ -199,10 +202,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                             continue;
                         }
 
-                        return repaired with
-                        {
-                            IsBehindOwn = gathering.IsWithoutSelf,
-                        };
+                        return gathering.WithOwnPart(repaired);
                     default:
                         if (gathering.Newer is { IsThere: true } newer)
                         {

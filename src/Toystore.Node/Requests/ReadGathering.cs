@@ -106,9 +106,6 @@ internal sealed partial class ReadGathering : Gathering
         return this;
     }
 
-    /// <summary>True if this node is an owner that answers reads, and was left out.</summary>
-    public bool IsWithoutSelf => _self < 0 && _cluster.PositionToRead(_slot) >= 0;
-
     /// <summary>Reads until the owners agree, or differ and all containers are here, or too few can answer.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadState> DecideAsync()
@@ -168,8 +165,19 @@ internal sealed partial class ReadGathering : Gathering
     {
         lock (_lock)
         {
-            return new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, "") { IsBehindOwn = IsWithoutSelf };
+            return WithOwnPart(new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, ""));
         }
+    }
+
+    /// <summary>Adds to the result of this read, once it is decided, whether this node's copy has had a part in it.</summary>
+    public QuorumReading WithOwnPart(QuorumReading reading)
+    {
+        var isLeftOut = _self < 0 && _cluster.PositionToRead(_slot) >= 0;
+        return reading with
+        {
+            IsBehindOwn = isLeftOut,
+            LacksOwnCopy = isLeftOut || (_self >= 0 && !_fold.HasContainerOf(_self) && !_fold.IsUnknowing(_self)),
+        };
     }
 
     /// <summary>The members that have been asked, without owners whose turn came when the time was up.</summary>

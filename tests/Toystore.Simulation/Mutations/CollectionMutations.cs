@@ -41,8 +41,13 @@ internal static class CollectionMutations
                 new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
             )
             {
-                MayEscape = "tens of thousands of seeds have to pass; RoundTests has the case",
+                MayEscape = "tens of thousands of seeds have to pass; LoadingTests has the case",
             },
+            new(
+                "load-goes-without-own-copy",
+                "An element counts as read although the other owners have answered before this node's disk, which has more.",
+                new Edit(Loader, "if (read.LacksOwnCopy)", "if (!IsPlanted && read.LacksOwnCopy)")
+            ),
             new(
                 "round-opens-unconfirmed",
                 "A round builds on this node's record of a key, whatever digest the other owner has.",

@@ -60,6 +60,7 @@ internal static class FoundLate
         ["last-write-below-higher"] = 64,
         ["late-answer-taken-for-another"] = 6,
         ["late-request-carried-out"] = 121,
+        ["load-goes-without-own-copy"] = 15_200_442,
         ["lww-shows-what-was-deleted"] = 352,
         ["many-answered-before-disk"] = 11_000_007,
         ["mark-does-not-refuse"] = 536,

@@ -278,6 +278,13 @@ public sealed class SeedTests
     public void A_moved_item_that_only_one_owner_had_room_for_is_awaited() => Assert.Null(Replay.Failure(21_001_190, [1, 5, 6, 16, 17]));
 
     [Fact]
+    public void An_element_that_only_the_slow_disk_of_its_first_owner_has_shows_in_the_end() =>
+        Assert.Null(Replay.Failure(15_200_442, [1, 2]));
+
+    [Fact]
+    public void A_floor_whose_record_has_rotted_may_be_gone_after_a_restart() => Assert.Null(Replay.Failure(15_200_115));
+
+    [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
     [Theory]

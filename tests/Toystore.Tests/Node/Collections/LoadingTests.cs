@@ -1,3 +1,4 @@
+using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
@@ -32,6 +33,28 @@ public sealed class LoadingTests
                 await MissAsync(cluster, owners);
                 var batch = new StoreBatch().Put(Added, await RecordAsync(cluster, owners[1]));
                 await cluster.Nodes[owners[0]].Store.Kept.WriteAsync(batch, Durability.Fsync, CancellationToken.None);
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void An_element_that_the_others_have_answered_for_without_the_first_owners_disk_is_read_again() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a");
+                await cluster.PassAsync(10);
+                var (first, other) = (cluster.Nodes[owners[0]], cluster.Nodes[owners[1]]);
+                var place = StoreKey.Data(new ElementRecords("{t}").KeyOf(new Element("a"u8, default)));
+                var stored = await first.Store.Kept.GetAsync(place, CancellationToken.None);
+                Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
+                var arrival = new PeerRequest.Store(Added.Key, element, Durability.Os, TellHigher: false, Completes: false);
+                var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
+                await other.Network.CallAsync(first.Id, other.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
+
+                first.Store.HoldReads();
+                Assert.Equal("[a]", await cluster.AskAsync(owners[0], "smembers {t}"));
+                first.Store.ReleaseReads();
                 Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
             }
         );
