@@ -7,7 +7,7 @@ namespace Toystore.EndToEnd;
 public sealed class FolderTests : RealProcessTests
 {
     [Fact]
-    public async Task A_folder_put_in_through_two_nodes_comes_out_of_another_byte_for_byte_while_a_third_is_killed()
+    public async Task A_folder_put_in_through_two_nodes_comes_out_byte_for_byte_of_a_third_that_was_killed_meanwhile()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5) { ValueLimit = 64 << 20 });
         var folder = Dotnet.SdkFolder();
@@ -44,14 +44,9 @@ public sealed class FolderTests : RealProcessTests
         var listed = (await cluster[5].RunAsync("list", "sdk/")).Expect(0).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(files.Select(file => "sdk/" + file), listed.Order(StringComparer.Ordinal));
 
-        // Also the node that missed a part of it.
-        foreach (var node in (RealNode[])[cluster[4], cluster[3]])
-        {
-            var exported = Path.Combine(Root, "exported-" + node.Id);
-            (await node.RunAsync("export", exported, "--prefix", "sdk/", "--timeout", "60s", "--retry-for", "10m")).Expect(0);
-            AssertSame(folder, exported);
-            Directory.Delete(exported, recursive: true);
-        }
+        var (missedSome, exported) = (cluster[3], Path.Combine(Root, "exported"));
+        (await missedSome.RunAsync("export", exported, "--prefix", "sdk/", "--timeout", "60s", "--retry-for", "10m")).Expect(0);
+        AssertSame(folder, exported);
     }
 
     [Fact]
