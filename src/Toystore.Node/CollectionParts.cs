@@ -16,7 +16,7 @@ internal sealed class CollectionParts
         Local = new LocalElements(seams.Store, copies.Replica);
         Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
         var rounds = new RoundParts(
-            new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local), Tidier),
+            new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local, Cache), Tidier),
             new Committer(parts, coordinator, Cache),
             Cache,
             coordinator.Locks,

@@ -4,15 +4,17 @@ namespace Toystore.Node.Collections;
 
 /// <summary>
 /// The collections that this node has in memory. Beyond the bound, those are evicted that were used longest ago. The last one stays
-/// whatever its size, and so does one that is being loaded. Safe to call from any thread.
+/// whatever its size, and so does one that is being loaded. While loads alone exceed the bound, only the earliest of them goes on. Safe to
+/// call from any thread.
 /// </summary>
 /// <param name="bytesMax">The bound of the memory.</param>
 internal sealed class CollectionCache(long bytesMax)
 {
-    // Guards the three fields below.
+    // Guards the four fields below.
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, LinkedListNode<Entry>> _byKey = [];
     private readonly LinkedList<Entry> _byUse = [];
+    private readonly List<(CachedCollection Cached, TaskCompletionSource Ended)> _growing = []; // large loads, the earliest first
     private long _bytes;
 
     /// <summary>An estimate of the memory in use, in bytes.</summary>
@@ -65,6 +67,30 @@ internal sealed class CollectionCache(long bytesMax)
         }
     }
 
+    /// <summary>
+    /// Notes that a load has added to a collection, and completes when it may add more. <see cref="NoteLoaded"/> has to follow in the end.
+    /// </summary>
+    public async ValueTask UntilRoomAsync(CachedCollection cached)
+    {
+        while (cached.Memory > LocalElements.PageBytes && LoadBefore(cached) is { } earlier)
+        {
+            await earlier;
+        }
+    }
+
+    /// <summary>Notes that the load of a collection has ended, so that others need not wait for it.</summary>
+    public void NoteLoaded(CachedCollection cached)
+    {
+        lock (_lock)
+        {
+            if (_growing.FindIndex(load => load.Cached == cached) is >= 0 and var index)
+            {
+                _growing[index].Ended.SetResult();
+                _growing.RemoveAt(index);
+            }
+        }
+    }
+
     /// <summary>Evicts the collection of a key, if it is here.</summary>
     public void Remove(Key key)
     {
@@ -80,6 +106,21 @@ internal sealed class CollectionCache(long bytesMax)
         if (ElementKeys.TryGetCollection(record, out var key) && Find(key)?.NoteArrival(Key.From(record.Span.ToArray())) == false)
         {
             Remove(key);
+        }
+    }
+
+    // Returns the end of the load that this one has to wait for; null if there is room, or if it is the earliest.
+    private Task? LoadBefore(CachedCollection cached)
+    {
+        NoteUse(cached);
+        lock (_lock)
+        {
+            if (!_growing.Exists(load => load.Cached == cached))
+            {
+                _growing.Add((cached, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
+            }
+
+            return _bytes > bytesMax && _growing[0].Cached != cached ? _growing[0].Ended.Task : null;
         }
     }
 

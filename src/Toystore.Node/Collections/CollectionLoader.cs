@@ -13,7 +13,7 @@ namespace Toystore.Node.Collections;
 /// Brings a collection in memory up to date with its head. This node's own records are enough if their stamps add up to the head's digest,
 /// as they nearly always do. Otherwise the other owners list theirs, and those that differ are read with a quorum, which repairs them.
 /// </summary>
-internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local)
+internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local, CollectionCache cache)
 {
     private const int ReadsAtOnce = 128;
     private const int TimeoutsForPage = 10;
@@ -58,6 +58,10 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         {
             // The collection is not known to be whole, and the next command tries again.
         }
+        finally
+        {
+            cache.NoteLoaded(cached);
+        }
     }
 
     private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)
@@ -67,7 +71,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             await local.ReadPagesAsync(cached.Key, page =>
             {
                 page.ForEach(held => cached.Take(held.Key, held.Container));
-                return default;
+                return cache.UntilRoomAsync(cached);
             });
         }
 
@@ -115,6 +119,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             }
 
             atOnce = failed > 0 ? reads.Count - failed : Math.Min(atOnce + 1, ReadsAtOnce);
+            await (left.Count > 0 ? cache.UntilRoomAsync(cached) : default);
         }
 
         foreach (var key in left)

@@ -10,8 +10,10 @@ namespace Toystore.Node.Collections;
 /// <summary>Reads this node's records of a collection's elements.</summary>
 internal sealed class LocalElements(IStore store, Replica replica)
 {
+    /// <summary>The number of bytes that ends a page of records with their values. Each load that waits for room holds a page or two.</summary>
+    public const int PageBytes = 512 << 10;
+
     private const int PageRecords = 2048;
-    private const int PageBytes = 4 << 20;
     private const int ScannedForLookup = 32; // a scan passes about so many records in the time of one lookup
 
     /// <summary>
@@ -39,11 +41,11 @@ internal sealed class LocalElements(IStore store, Replica replica)
             return;
         }
 
-        await take(await ReadAsync(keys, wantsValues: true));
+        await LookUpAsync(keys, take);
         while (next is not null)
         {
             (keys, next) = await KeysAsync(prefix, next);
-            await take(await ReadAsync(keys, wantsValues: true));
+            await LookUpAsync(keys, take);
         }
     }
 
@@ -52,8 +54,10 @@ internal sealed class LocalElements(IStore store, Replica replica)
     public async ValueTask<PeerReply.Keys> PageAsync(PeerRequest.ScanElements scan)
     {
         var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(scan.Key), scan.From);
-        var page = await ReadAsync(keys, wantsValues: false);
-        return next is null ? new PeerReply.Keys(page, null) : PeerReply.Keys.UpTo(page, keys[^1]);
+        var page = new Page([], wantsValues: false);
+        await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
+        var held = await page.NextAsync(replica);
+        return next is null ? new PeerReply.Keys(held, null) : PeerReply.Keys.UpTo(held, keys[^1]);
     }
 
     /// <summary>Answers another owner that compares a collection.</summary>
@@ -100,7 +104,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
             {
                 var page = new Page(prefix, wantsValues: true);
                 after = (await store.ShowAsync(place, after, place, PageRecords, PageBytes, page.See, CancellationToken.None))?.Key;
-                await take(await page.CompleteAsync(replica));
+                await PassOnAsync(page, take);
                 if (after is null)
                 {
                     return true;
@@ -113,18 +117,42 @@ internal sealed class LocalElements(IStore store, Replica replica)
         }
     }
 
-    private async ValueTask<List<HeldKey>> ReadAsync(IReadOnlyList<Key> keys, bool wantsValues)
+    private async ValueTask LookUpAsync(IReadOnlyList<Key> keys, Func<List<HeldKey>, ValueTask> take)
     {
-        var page = new Page([], wantsValues);
-        await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
-        return await page.CompleteAsync(replica);
+        var left = new Queue<Key>(keys);
+        do
+        {
+            var page = new Page([], wantsValues: true);
+            await store.ShowKeysAsync(page.UntilFull(left), page.See, CancellationToken.None);
+            await PassOnAsync(page, take);
+        } while (left.Count > 0);
+    }
+
+    private async ValueTask PassOnAsync(Page page, Func<List<HeldKey>, ValueTask> take)
+    {
+        do
+        {
+            await take(await page.NextAsync(replica));
+        } while (page.HasUnread);
     }
 
     // Collects the shown records that begin with a prefix and have an element, or may have one.
     private sealed class Page(byte[] prefix, bool wantsValues)
     {
-        private readonly List<HeldKey> _found = [];
-        private readonly List<Key> _unread = []; // large or damaged
+        private readonly Queue<Key> _unread = []; // large or damaged
+        private List<HeldKey> _found = [];
+        private long _bytes; // of the values that were found
+
+        public bool HasUnread => _unread.Count > 0;
+
+        // Takes keys from a queue as long as the page has room for their records.
+        public IEnumerable<Key> UntilFull(Queue<Key> keys)
+        {
+            while (_bytes < PageBytes && keys.TryDequeue(out var key))
+            {
+                yield return key;
+            }
+        }
 
         public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
@@ -139,23 +167,34 @@ internal sealed class LocalElements(IStore store, Replica replica)
                 : RecordFormat.TryDecodeWithoutValues(key, bytes, out container, out flags);
             if (!isRead || flags != RecordFlags.None)
             {
-                _unread.Add(key.Key);
+                _unread.Enqueue(key.Key);
             }
             else if (container.Has(ValueKind.Element))
             {
-                _found.Add(new HeldKey(key.Key, container, Unknowing: false));
+                Add(new HeldKey(key.Key, container, Unknowing: false));
             }
         }
 
-        public async ValueTask<List<HeldKey>> CompleteAsync(Replica replica)
+        // Returns what was found, and as many of the unread records as the page has room for. The page is empty afterwards.
+        public async ValueTask<List<HeldKey>> NextAsync(Replica replica)
         {
-            foreach (var key in _unread)
+            foreach (var key in UntilFull(_unread))
             {
                 var held = await replica.ReadRecordAsync(key, CancellationToken.None);
-                _found.Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
+                Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
             }
 
-            return _found;
+            (var found, _found, _bytes) = (_found, [], 0);
+            return found;
+        }
+
+        private void Add(HeldKey held)
+        {
+            _found.Add(held);
+            foreach (var version in wantsValues ? held.Container.Siblings : [])
+            {
+                _bytes += version.Value.Length;
+            }
         }
     }
 }

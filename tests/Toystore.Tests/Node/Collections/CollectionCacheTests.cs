@@ -1,0 +1,56 @@
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+
+namespace Toystore.Tests.Node.Collections;
+
+public sealed class CollectionCacheTests
+{
+    private const int Megabyte = 1_000_000;
+
+    private readonly CollectionCache _cache = new(5 * Megabyte);
+
+    [Fact]
+    public void Loads_go_on_side_by_side_and_evict_what_is_not_being_loaded()
+    {
+        var (idle, first, second) = (Loading("idle"), Loading("first"), Loading("second"));
+        Assert.True(GrowAsync(idle, 2 * Megabyte).IsCompleted);
+        End(idle);
+        Assert.True(GrowAsync(first, 2 * Megabyte).IsCompleted && GrowAsync(second, 2 * Megabyte).IsCompleted);
+        Assert.Null(_cache.Find("idle"));
+    }
+
+    [Fact]
+    public async Task Beyond_the_bound_large_loads_go_on_in_their_order_and_small_ones_at_once()
+    {
+        var (first, second, third) = (Loading("first"), Loading("second"), Loading("third"));
+        await GrowAsync(first, Megabyte);
+        var (secondGrows, thirdGrows) = (GrowAsync(second, 5 * Megabyte), GrowAsync(third, Megabyte));
+        Assert.True(GrowAsync(first, Megabyte).IsCompleted && GrowAsync(Loading("small"), 1000).IsCompleted);
+        Assert.False(secondGrows.IsCompleted);
+
+        End(first);
+        await secondGrows;
+        Assert.False(thirdGrows.IsCompleted);
+        End(second);
+        await thirdGrows;
+    }
+
+    private CachedCollection Loading(string key)
+    {
+        var cached = new CachedCollection(key, [1], new Collection(KeyType.Hash), since: 0) { Loading = new TaskCompletionSource().Task };
+        _cache.Add(cached);
+        return cached;
+    }
+
+    private Task GrowAsync(CachedCollection cached, int bytes)
+    {
+        cached.Collection.Put([(byte)cached.Collection.Count], new byte[bytes]);
+        return _cache.UntilRoomAsync(cached).AsTask();
+    }
+
+    private void End(CachedCollection cached)
+    {
+        cached.Loading = Task.CompletedTask;
+        _cache.NoteLoaded(cached);
+    }
+}
