@@ -10,7 +10,7 @@ namespace Toystore.Node.Collections;
 /// <summary>Reads this node's records of a collection's elements.</summary>
 internal sealed class LocalElements(IStore store, Replica replica)
 {
-    /// <summary>The number of bytes that ends a page of records with their values. Each load that waits for room holds a page or two.</summary>
+    /// <summary>The bytes of values that end a page. Each load that waits for room holds a page or two.</summary>
     public const int PageBytes = 512 << 10;
 
     private const int PageRecords = 2048;
