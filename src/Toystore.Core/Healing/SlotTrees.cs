@@ -186,10 +186,12 @@ public sealed class SlotTrees
     internal SlotSet EmptyOf(SlotSet slots)
     {
         var empty = new SlotSet();
-        for (var row = 0; row < SlotSet.RowLength; row++)
+        foreach (var slot in slots.Slots())
         {
-            var (some, first) = (slots[row], row * SlotSet.RowLength);
-            empty[row] = new UInt128(EmptyOf(first + 64, (ulong)(some >> 64)), EmptyOf(first, (ulong)some));
+            if (IsReady(slot) && KeysOf(slot) == 0)
+            {
+                empty.Add(slot);
+            }
         }
 
         return empty;
@@ -353,21 +355,6 @@ public sealed class SlotTrees
         }
 
         return ready;
-    }
-
-    private ulong EmptyOf(int first, ulong slots)
-    {
-        var empty = slots;
-        for (var left = slots; left != 0; left &= left - 1)
-        {
-            ref var tree = ref _trees[first + BitOperations.TrailingZeroCount(left)];
-            if (!IsReady(tree) || Volatile.Read(ref tree.Keys) != 0)
-            {
-                empty &= ~(left & (0 - left));
-            }
-        }
-
-        return empty;
     }
 
     /// <summary>XORs neighbouring leaves until they fit into <paramref name="into"/>, which is overwritten.</summary>
