@@ -111,7 +111,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                     continue;
                 }
 
-                // What only this node's disk has will reach the other owners without ever arriving here.
+                // A version that only this node's disk holds spreads to the other owners, and no arrival would be noted for it here.
                 if (read.LacksOwnCopy)
                 {
                     cached.NoteArrival(key);
