@@ -1,8 +1,6 @@
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
-using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -91,7 +89,7 @@ public sealed class OpeningTests
             var stays = cluster.OwnersOf(key)[0];
             Assert.Equal("1", await cluster.AskAsync(stays, $"incr {key}"));
             await cluster.PassAsync(10);
-            cluster.FollowAll(Leaving(cluster, 3, 4));
+            cluster.FollowAll(cluster.Leaving(3, 4));
             cluster.Fabric.Sent.Clear();
             Assert.Equal("[1]", await cluster.ExecAsync(stays, $"get {key}"));
             Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store store && store.Key == key);
@@ -103,7 +101,7 @@ public sealed class OpeningTests
         TestCluster.Run(new ClusterShape(Members: 4) { Level = ClusterLevel.Newest }, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == 0 && owners.Contains(3));
-            var (unnamed, leaving) = ((Key)$"{{{key}}}unnamed", Leaving(cluster, 3));
+            var (unnamed, leaving) = ((Key)$"{{{key}}}unnamed", cluster.Leaving(3));
             await cluster.PassAsync(1000);
             cluster.Fabric.Sent.Clear();
             cluster.Link(0, 1).Rule =
@@ -141,15 +139,6 @@ public sealed class OpeningTests
 
     private static Task<string[]> CountsAsync(TestCluster cluster, Key[] keys) =>
         Task.WhenAll(Array.ConvertAll(keys, key => cluster.AskAsync(0, $"scard {key}")));
-
-    // Returns the topology in which the slots of these nodes have begun to move.
-    private static Topology Leaving(TestCluster cluster, params int[] nodes)
-    {
-        var wanted = cluster
-            .Nodes[0]
-            .Engine.Snapshot.Topology.After([.. nodes.Select(node => new TopologyChange.Leave(cluster.Nodes[node].Id))]);
-        return wanted.Step(wanted.Nothing())!;
-    }
 
     // The keys hold sets of one member, and node 0 is their first owner.
     private static void Run(Func<TestCluster, Key[], Task> scenario) =>

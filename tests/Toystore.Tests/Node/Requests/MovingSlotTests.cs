@@ -48,7 +48,7 @@ public sealed class MovingSlotTests
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3));
             var stay = cluster.OwnersOf(key).Where(owner => owner != 3).ToArray();
-            cluster.FollowAll(Begun(cluster, 3));
+            cluster.FollowAll(cluster.Leaving(3));
             for (var other = 0; other < 4; other++)
             {
                 if (!stay.Contains(other))
@@ -412,15 +412,7 @@ public sealed class MovingSlotTests
 
     private static (int One, int Other) Gainers(int stays) => ((stays + 1) % 3, (stays + 2) % 3);
 
-    // The document in which all that the leaving members own has begun to move.
-    private static Topology Begun(TestCluster cluster, params int[] leaving)
-    {
-        var changes = (leaving.Length == 0 ? [3, 4] : leaving)
-            .Select(node => (TopologyChange)new TopologyChange.Leave(cluster.Nodes[node].Id))
-            .ToArray();
-        var wanted = cluster.Nodes[0].Engine.Snapshot.Topology.After(changes);
-        return wanted.Step(wanted.Nothing())!;
-    }
+    private static Topology Begun(TestCluster cluster) => cluster.Leaving(3, 4);
 
     private static Topology Next(Topology topology) => topology.Step(topology.AllDone())!;
 

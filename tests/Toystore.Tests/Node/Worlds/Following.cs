@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Node.Worlds;
 
@@ -31,6 +32,15 @@ internal static class Following
     /// <summary>All nodes go by it.</summary>
     public static void FollowAll(this TestCluster cluster, Topology topology) =>
         cluster.Follow(topology, Enumerable.Range(0, cluster.Nodes.Count));
+
+    /// <summary>Returns the topology in which these nodes leave, and their slots have begun to move.</summary>
+    public static Topology Leaving(this TestCluster cluster, params int[] nodes)
+    {
+        var wanted = cluster
+            .Nodes[0]
+            .Engine.Snapshot.Topology.After([.. nodes.Select(node => new TopologyChange.Leave(cluster.Nodes[node].Id))]);
+        return wanted.Step(wanted.Nothing())!;
+    }
 
     private static void Follow(TestNode node, Topology topology)
     {
