@@ -338,6 +338,9 @@ internal sealed class SimulatedStore : IStore
         Invariant.Require(place.Area == StoreArea.Hints == (place.Target != default), "hints, and nothing else, are kept for somebody");
     }
 
+    /// <summary>True if a write of a key has been handed in, and has not ended.</summary>
+    internal bool IsWriting(StoreKey key) => _writers[ShardOf(key.Slot)].IsWriting(key);
+
     private int ShardOf(Slot slot) => slot.Index % _writers.Length;
 
     // A copy, as RocksDB makes one: the node reuses its batches.

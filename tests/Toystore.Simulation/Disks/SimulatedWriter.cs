@@ -28,6 +28,10 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
     /// <summary>How often it was opened anew: snapshots of before are lost.</summary>
     public int Era { get; private set; }
 
+    /// <summary>True if a write of a key waits here, or is being written.</summary>
+    public bool IsWriting(StoreKey key) =>
+        _waiting.Concat(_group).Any(part => part.Log.Batch?.Changes.ToArray().Any(change => change.Key == key) == true);
+
     /// <summary>Puts a part of a call behind those that wait, or writes it at once.</summary>
     public void Enqueue(WritePart part)
     {

@@ -110,6 +110,9 @@ internal interface IClusterUnderTest
     /// <summary>True if nodes report and compare so often that floors rise within a run.</summary>
     bool HealsQuickly => false;
 
+    /// <summary>True if a write of a key is on its way to any node's disk.</summary>
+    bool IsWriting(Key key) => false;
+
     /// <summary>True if a node's disk was wiped or rolled back.</summary>
     bool HasLostDisk(int node) => false;
 

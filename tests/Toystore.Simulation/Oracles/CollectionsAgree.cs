@@ -42,6 +42,12 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
 
     private string? Difference()
     {
+        // A write whose outcome is unknown may reach a slow disk after the last read. Every write has the head in its batch.
+        if (commands.Collections.FirstOrDefault(collection => cluster.IsWriting(collection.Key)) is { } written)
+        {
+            return $"a write of {written.Key} is still on its way to a disk.";
+        }
+
         foreach (var record in commands.Records)
         {
             var copies = history.Ledger.OwnersOf(record).Select(owner => history.Ledger.Visible(owner, record)).ToList();

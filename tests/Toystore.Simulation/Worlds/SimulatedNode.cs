@@ -10,6 +10,7 @@ using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Scheduling;
+using Toystore.Storage;
 
 namespace Toystore.Simulation.Worlds;
 
@@ -19,7 +20,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     private readonly NodeLog _log = new(setup.Self.ToString(), world.Trace, (node, level, text) => world.Oracles.Logged(node, level, text));
     private readonly Chance _power = world.For($"power {index}");
     private SimulatedTransport? _transport;
-    private Func<bool>? _hasFailed;
+    private SimulatedStore? _store;
     private Task? _stopping;
     private int _lives;
     private int _reasonsToBeDown;
@@ -64,7 +65,10 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     }
 
     /// <summary>True if its store has met a write error and trusts the disk no more.</summary>
-    public bool HasFailedDisk => Life is not null && (_hasFailed?.Invoke() ?? false);
+    public bool HasFailedDisk => Life is not null && _store?.HasFailed == true;
+
+    /// <summary>True if a write of a key is on its way to its disk.</summary>
+    public bool IsWriting(Key key) => Life is not null && _store?.IsWriting(StoreKey.Data(key)) == true;
 
     /// <summary>True if its disk was wiped or rolled back.</summary>
     public bool HasLostDisk { get; private set; }
@@ -100,7 +104,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                 async () =>
                 {
                     var store = new SimulatedStore(disk, life, chance.Fork("disk"), Conditions);
-                    _hasFailed = () => store.HasFailed;
+                    _store = store;
                     Trees = store.Trees;
                     var transport = _transport = world.Network.Join(Id, life);
                     var isBefore = life.Level < ClusterLevel.Newest;
@@ -275,6 +279,6 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         Trees = null;
         life.End();
         _transport = null;
-        _hasFailed = null;
+        _store = null;
     }
 }

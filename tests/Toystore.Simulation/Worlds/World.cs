@@ -190,6 +190,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasLostDisk(int node) => Nodes[node].HasLostDisk;
 
+    public bool IsWriting(Key key) => Nodes.Any(node => node.IsWriting(key));
+
     public bool HasMissedRollBack(int node) => Nodes[node].HasMissedRollBack;
 
     public DateTimeOffset WallClock(int node) => Nodes[node].Clock.GetUtcNow();

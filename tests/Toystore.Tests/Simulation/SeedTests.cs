@@ -282,6 +282,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_200_442, [1, 2]));
 
     [Fact]
+    public void A_write_with_an_unknown_outcome_may_reach_a_slow_disk_after_all_clients_have_ended() =>
+        Assert.Null(Replay.Failure(15_209_315, [30]));
+
+    [Fact]
     public void A_floor_whose_record_has_rotted_may_be_gone_after_a_restart() => Assert.Null(Replay.Failure(15_200_115));
 
     [Fact]
