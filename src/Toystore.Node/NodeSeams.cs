@@ -74,6 +74,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The time for which a node adds to one share of a counter that merges; a minute by default.</summary>
     public TimeSpan ShareTime { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>True if writes that arrive one by one try a batch first. False keeps the way that they fall back on busy, for tests.</summary>
+    public bool BatchesSingleWrites { get; init; } = true;
+
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
 

@@ -32,6 +32,7 @@ internal sealed class RequestParts
             Foreground = basis.Foreground,
             Random = basis.Random,
             ShareTime = seams.ShareTime,
+            BatchesSingleWrites = seams.BatchesSingleWrites,
             IsInDoubt = isInDoubt,
         };
         Coordinator = new Coordinator(Coordination);
@@ -65,7 +66,7 @@ internal sealed class RequestParts
     /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.
     /// </summary>
     public RequestBatch RentBatch() =>
-        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination, Coordinator, metrics: null) { IsOfOthers = true };
+        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination, Coordinator, metrics: null) { IsRouted = true };
 
     /// <summary>Takes a batch back.</summary>
     public void Return(RequestBatch batch)

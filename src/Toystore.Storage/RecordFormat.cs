@@ -34,9 +34,15 @@ public static class RecordFormat
     internal static int LengthOf(in PlainContainer container) => RecordFrame.HeaderLength + ContainerCodec.SizeOf(container);
 
     /// <summary>Writes the record of a plain container with a small value, which fills <paramref name="record"/>.</summary>
-    internal static void Encode(in StoreKey key, in PlainContainer container, ReadOnlySpan<byte> value, Span<byte> record)
+    internal static void Encode(
+        in StoreKey key,
+        in PlainContainer container,
+        ReadOnlySpan<byte> type,
+        ReadOnlySpan<byte> value,
+        Span<byte> record
+    )
     {
-        ContainerCodec.Write(container, value, record[RecordFrame.HeaderLength..]);
+        ContainerCodec.Write(container, type, value, record[RecordFrame.HeaderLength..]);
         RecordFrame.Seal(key, Kind, (byte)RecordFlags.None, record);
     }
 

@@ -95,6 +95,7 @@ public static partial class ContainerCodec
             at += 8;
         }
 
+        var typeLength = 0;
         if ((has & HasContentType) != 0)
         {
             if (bytes.Length - at < 1 || bytes.Length - at - 1 < bytes[at] || !Utf8.IsValid(bytes.Slice(at + 1, bytes[at])))
@@ -102,7 +103,8 @@ public static partial class ContainerCodec
                 return false;
             }
 
-            at += 1 + bytes[at];
+            typeLength = 1 + bytes[at];
+            at += typeLength;
         }
 
         if ((has & HasRequestId) != 0)
@@ -135,7 +137,7 @@ public static partial class ContainerCodec
         }
 
         at += length;
-        version = new WalkedVersion(new Dot(seen.Actor, time), index, kind, expiry) { ValueLength = length };
+        version = new WalkedVersion(new Dot(seen.Actor, time), index, kind, expiry) { ValueLength = length, TypeLength = typeLength };
         return true;
     }
 
@@ -206,6 +208,9 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
 {
     /// <summary>The length of the value, whose bytes come last of the version's.</summary>
     public int ValueLength { get; init; }
+
+    /// <inheritdoc cref="PlainContainer.TypeLength"/>
+    internal int TypeLength { get; init; }
 
     /// <summary>True for a last write if it, or a version before it, belongs to a collection or is a counter.</summary>
     internal bool MeetsCollection { get; init; }

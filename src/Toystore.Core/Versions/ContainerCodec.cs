@@ -44,7 +44,7 @@ public static partial class ContainerCodec
         foreach (var sibling in container.Siblings)
         {
             size += SizeOfVersion(view, sibling.Dot, sibling.ExpiresAt);
-            size += sibling.ContentType is { } type ? 1 + Encoding.UTF8.GetByteCount(type) : 0;
+            size += SizeOfType(sibling.ContentType);
             size += sibling.RequestId is null ? 0 : 16;
             size += sibling.ContentEncoding is { } encoding ? 1 + encoding.Length : 0;
             size += VarintSize(sibling.Value.Length) + (long)sibling.Value.Length;
@@ -73,19 +73,33 @@ public static partial class ContainerCodec
         var view = container.View;
         return SizeOfContext(view)
             + SizeOfVersion(view, container.Dot, container.ExpiresAt)
+            + container.TypeLength
             + VarintSize(container.ValueLength)
             + container.ValueLength;
     }
 
-    /// <summary>Writes a plain container that has a version, with the bytes of its value.</summary>
-    internal static void Write(in PlainContainer container, ReadOnlySpan<byte> value, Span<byte> to)
+    /// <summary>Writes a plain container that has a version, with its encoded content type and the bytes of its value.</summary>
+    internal static void Write(in PlainContainer container, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, Span<byte> to)
     {
         var view = container.View;
         var at = WriteContext(view, to);
-        at += WriteVersion(view, container.Dot, container.Kind, container.ExpiresAt, has: 0, to[at..]);
+        at += WriteVersion(view, container.Dot, container.Kind, container.ExpiresAt, type.IsEmpty ? 0 : HasContentType, to[at..]);
+        type.CopyTo(to[at..]);
+        at += type.Length;
         at += WriteVarint(to[at..], value.Length);
         value.CopyTo(to[at..]);
     }
+
+    /// <summary>Returns the number of bytes of an encoded content type; 0 for none.</summary>
+    internal static int SizeOfType(string? type) => type is null ? 0 : 1 + Encoding.UTF8.GetByteCount(type);
+
+    /// <summary>Encodes a content type, and returns the number of bytes; 0 for none.</summary>
+    internal static int WriteType(string? type, Span<byte> to) =>
+        type is null ? 0 : 1 + (to[0] = (byte)Encoding.UTF8.GetBytes(type, to[1..]));
+
+    /// <summary>Returns the encoded content type in the bytes of a container that has nothing but what <paramref name="plain"/> keeps.</summary>
+    internal static ReadOnlySpan<byte> TypeIn(ReadOnlySpan<byte> bytes, in PlainContainer plain) =>
+        bytes[..^(VarintSize(plain.ValueLength) + plain.ValueLength)][^plain.TypeLength..];
 
     /// <summary>
     /// Reads a container from the front of <paramref name="bytes"/>. Values are slices of them, not copies. False, with nothing consumed,
@@ -243,13 +257,7 @@ public static partial class ContainerCodec
             | (sibling.RequestId is null ? 0 : HasRequestId)
             | (sibling.ContentEncoding is null ? 0 : HasContentEncoding);
         var at = WriteVersion(view, sibling.Dot, sibling.Kind, sibling.ExpiresAt, has, to);
-        if (sibling.ContentType is { } type)
-        {
-            var length = Encoding.UTF8.GetBytes(type, to[(at + 1)..]);
-            to[at] = (byte)length;
-            at += 1 + length;
-        }
-
+        at += WriteType(sibling.ContentType, to[at..]);
         if (sibling.RequestId is { } request)
         {
             request.TryWriteBytes(to[at..]);

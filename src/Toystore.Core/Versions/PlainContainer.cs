@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Toystore.Core.Versions;
 
 /// <summary>
-/// A container as nearly every key has it, with one live version at most and a short context, in a struct. It has the length of the value
-/// but not its bytes, and nothing else that a writer may attach. <c>default</c> is the container of an unknown key.
+/// A container as nearly every key has it, with one live version at most and a short context, in a struct. It has the lengths of the value
+/// and of its content type but not their bytes, no request id and no encoding. <c>default</c> is the container of an unknown key.
 /// </summary>
 /// <remarks>
 /// A <see cref="Container"/> is four objects, and a write needs two containers at each owner. Batches of writes use this form instead,
@@ -35,6 +35,9 @@ internal struct PlainContainer : IContainerVisitor
 
     /// <summary>The length of the live version's value, whose bytes end the encoded container.</summary>
     public int ValueLength { get; private set; }
+
+    /// <summary>The length of the live version's content type as it is encoded, with the byte for its length; 0 if it has none.</summary>
+    public int TypeLength { get; private set; }
 
     /// <summary>True if a version is live.</summary>
     public readonly bool HasVersion => _versions == 1;
@@ -66,7 +69,13 @@ internal struct PlainContainer : IContainerVisitor
         (container.Floor, container._count) = (whole.Context.Floor, whole.Context.Entries.Length);
         if (whole.LastWrite is { } version)
         {
-            container.Hold(version.Dot, version.Kind, version.ExpiresAt, version.Value.Length);
+            container.Hold(
+                version.Dot,
+                version.Kind,
+                version.ExpiresAt,
+                version.Value.Length,
+                ContainerCodec.SizeOfType(version.ContentType)
+            );
         }
 
         return true;
@@ -126,14 +135,29 @@ internal struct PlainContainer : IContainerVisitor
         return true;
     }
 
+    /// <summary>Extends the context by another. False if they are too long together; this container is of no use then.</summary>
+    public bool TryCover(in VersionView seen)
+    {
+        Under(seen.Floor);
+        foreach (ref readonly var entry in seen.Entries)
+        {
+            if (!TryCover(entry))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>
     /// Replaces the live version by a value whose writer has seen the whole context, as <see cref="Container.Put"/> does. Requires
     /// <see cref="HasRoom"/>.
     /// </summary>
-    public void Put(in Dot dot, int valueLength, UnixTime? expiresAt)
+    public void Put(in Dot dot, int valueLength, UnixTime? expiresAt, int typeLength)
     {
         Invariant.Require(!View.Covers(dot) && TryCover(dot), "a dot is minted once, above every floor, and has room");
-        Hold(dot, ValueKind.Bytes, expiresAt, valueLength);
+        Hold(dot, ValueKind.Bytes, expiresAt, valueLength, typeLength);
     }
 
     /// <summary>
@@ -148,16 +172,12 @@ internal struct PlainContainer : IContainerVisitor
             return false;
         }
 
-        Under(newer.Floor);
-        foreach (ref readonly var entry in theirs.Entries)
+        if (!TryCover(theirs))
         {
-            if (!TryCover(entry))
-            {
-                return false;
-            }
+            return false;
         }
 
-        Hold(newer._dot, newer.Kind, newer.ExpiresAt, newer.ValueLength);
+        Hold(newer._dot, newer.Kind, newer.ExpiresAt, newer.ValueLength, newer.TypeLength);
         return true;
     }
 
@@ -166,10 +186,16 @@ internal struct PlainContainer : IContainerVisitor
     void IContainerVisitor.See(int entry, Dot seen) => _entries[Math.Min(entry, EntriesMax - 1)] = seen; // TryRead refuses more
 
     void IContainerVisitor.Live(in WalkedVersion version) =>
-        (_dot, Kind, ExpiresAt, ValueLength) = (version.Dot, version.Kind, version.ExpiresAt, version.ValueLength);
+        (_dot, Kind, ExpiresAt, ValueLength, TypeLength) = (
+            version.Dot,
+            version.Kind,
+            version.ExpiresAt,
+            version.ValueLength,
+            version.TypeLength
+        );
 
-    private void Hold(in Dot dot, ValueKind kind, UnixTime? expiresAt, int valueLength) =>
-        (_versions, _dot, Kind, ExpiresAt, ValueLength) = (1, dot, kind, expiresAt, valueLength);
+    private void Hold(in Dot dot, ValueKind kind, UnixTime? expiresAt, int valueLength, int typeLength) =>
+        (_versions, _dot, Kind, ExpiresAt, ValueLength, TypeLength) = (1, dot, kind, expiresAt, valueLength, typeLength);
 
     [InlineArray(EntriesMax)]
     private struct EntryBuffer

@@ -59,7 +59,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     }
 
     /// <summary>
-    /// Puts a client's write on top of a plain copy, as <see cref="Apply"/> would a last write. Returns false if it is refused, or leaves
+    /// Puts a client's write on top of a plain copy, as <see cref="Apply"/> would. Returns false if it is refused, or leaves two values or
     /// a context that is too long.
     /// </summary>
     public bool TryApply(in StoreKey place, ref PlainContainer held, in PlainWrite write, ClusterSnapshot begun, UnixTime now)
@@ -70,13 +70,25 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         }
 
         RequireIn(held.View, write.Last);
-        if (!held.TryCover(write.Last) || !held.HasRoom)
+        if ((write.Details is { } details && !TryReplace(ref held, details)) || !held.TryCover(write.Last) || !held.HasRoom)
         {
             return false;
         }
 
-        held.Put(mint.MintAbove(held.View, now), write.Value.Length, write.ExpiresAt);
+        held.Put(
+            mint.MintAbove(held.View, now),
+            write.Value.Length,
+            write.ExpiresAt,
+            ContainerCodec.SizeOfType(write.Details?.ContentType)
+        );
         return true;
+    }
+
+    // Adds what a client has seen to a plain copy. False if the copy's value would stay beside the new one.
+    private bool TryReplace(ref PlainContainer held, WriteDetails write)
+    {
+        RequireIn(held.View, write.Seen);
+        return (write.ReplacesAll || !held.HasVersion || write.Seen.Covers(held.Dot)) && held.TryCover(write.Seen);
     }
 
     private static LocalWrite Refused(CopyRefusal refusal) =>

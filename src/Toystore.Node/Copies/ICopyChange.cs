@@ -82,14 +82,23 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, bo
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
 }
 
-/// <summary>A write of a batch, as its coordinator applies it: a value without a content type that replaces all others.</summary>
+/// <summary>A write of a batch, as its coordinator applies it: a value that replaces the only one of its key.</summary>
 /// <param name="Value">The bytes of the value, which are copied when the write joins its group.</param>
 /// <param name="ExpiresAt">The expiry of the value; null for never.</param>
 internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresAt)
 {
+    /// <summary>The details of a write that came alone; null for a last write of a Redis client.</summary>
+    public WriteDetails? Details { get; init; }
+
     /// <inheritdoc cref="ClientWrite.Last"/>
     public Dot Last { get; set; }
 }
+
+/// <summary>The details that a write over HTTP or <see cref="IToystore"/> brings into a batch. Its outcome has a context.</summary>
+/// <param name="ContentType">The content type of the value; null for none.</param>
+/// <param name="Seen">The context that the client has sent.</param>
+/// <param name="ReplacesAll">True if the write also replaces values that the client has not seen.</param>
+internal sealed record WriteDetails(string? ContentType, VersionVector Seen, bool ReplacesAll);
 
 /// <summary>
 /// Decides between a write and the client that waits for it whether the write still happens. A slow disk may answer just when the client is

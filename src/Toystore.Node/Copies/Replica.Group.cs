@@ -32,7 +32,7 @@ internal sealed partial class Replica
         private readonly List<Part> _parts = [];
         private readonly Stack<StoreBatch> _spareBatches = [];
         private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
-        private readonly byte[] _peeked = new byte[ValueBytesMax + 512];
+        private readonly byte[] _peeked = new byte[ValueBytesMax + 512]; // the record that a write builds on, and then its content type
         private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
         private int _recordsBytes; // also of those that did not fit
         private ClusterSnapshot? _begun;
@@ -79,7 +79,12 @@ internal sealed partial class Replica
                     replica.HintStore?.HasInherited(place.Slot) != true
                     && TryRead(place, write.Value.Length)
                     && replica.Rules.TryApply(place, ref _copy, write, _begun!, _now)
-                    && Add(place, write.Value.Span, isNew: true);
+                    && Add(
+                        place,
+                        _peeked.AsSpan(0, ContainerCodec.WriteType(write.Details?.ContentType, _peeked)),
+                        write.Value.Span,
+                        isNew: true
+                    );
             }
             finally
             {
@@ -107,7 +112,7 @@ internal sealed partial class Replica
                 return hasJoined =
                     TryRead(place, incoming.ValueLength)
                     && replica.Rules.TryMerge(place, ref _copy, incoming, _begun!)
-                    && Add(place, container[^incoming.ValueLength..], isNew: false);
+                    && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], isNew: false);
             }
             finally
             {
@@ -163,6 +168,10 @@ internal sealed partial class Replica
             container = RecordFormat.ContainerIn(member.Record);
             return member.State != State.Refused;
         }
+
+        /// <summary>Returns the context for the answer to a client's write.</summary>
+        public VersionVector SeenByWriter(int index, WriteDetails write) =>
+            write.ReplacesAll ? Decode(_members[index]).Context : write.Seen.With(_members[index].Newest);
 
         /// <summary>
         /// Returns a client's write as a single one would be returned. <paramref name="ending"/>: the task that <see cref="WriteAsync"/>
@@ -263,12 +272,12 @@ internal sealed partial class Replica
             return isPlain;
         }
 
-        private bool Add(in StoreKey place, ReadOnlySpan<byte> value, bool isNew)
+        private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, bool isNew)
         {
             var length = RecordFormat.LengthOf(_copy);
             var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
             _recordsBytes += length;
-            RecordFormat.Encode(place, _copy, value, record.Span);
+            RecordFormat.Encode(place, _copy, type, value, record.Span);
             var part = PartFor(replica.Store.PartOf(place.Slot));
             var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
             _parts[part].Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree });

@@ -164,7 +164,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         return requests;
     }
 
-    // Gives each request of a message its answer.
+    // Gives each request of a message its answer, and learns of a newer topology from it.
     private void Distribute(int first, int count, PeerReply reply)
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];
@@ -178,6 +178,10 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
                     : each.Length == count ? each[given]
                     : null;
                 given++;
+                if (calls[number].Reply is PeerReply.StaleEpoch(var shown) && !parts.Cluster.Now.HasReached(shown))
+                {
+                    parts.Cluster.HeardOf(calls[0].To, shown); // even if the other owners are enough this time
+                }
             }
         }
     }

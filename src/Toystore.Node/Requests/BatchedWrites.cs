@@ -17,15 +17,12 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed class BatchedWrites
 {
-    private static readonly WriteOutcome LateHere = new WriteOutcome.Unknown(
-        1,
-        0,
-        "The disk of the only owner failed, or did not write it in time."
-    );
+    private static readonly WriteOutcome.Unknown LateHere = new(1, 0, "The disk of the only owner failed, or did not write it in time.");
 
     private readonly CoordinationParts _parts;
     private readonly Coordinator _coordinator;
-    private readonly WriteOutcome _doneHere;
+    private readonly WriteDurability _durability;
+    private readonly WriteOutcome.Done _doneHere;
     private readonly List<BatchedWrite> _writes = [];
     private readonly Func<bool> _areDone;
     private Replica.Group? _group; // null if the store, or a call to another owner, may still use the last one
@@ -33,10 +30,10 @@ internal sealed class BatchedWrites
     private Task? _storing; // null if the store has answered
     private BatchCalls? _calls;
 
-    public BatchedWrites(CoordinationParts parts, Coordinator coordinator)
+    public BatchedWrites(CoordinationParts parts, Coordinator coordinator, WriteDurability durability)
     {
-        (_parts, _coordinator, _areDone) = (parts, coordinator, AreDone);
-        _doneHere = new WriteOutcome.Done(default, 1, parts.Limits.Durability);
+        (_parts, _coordinator, _durability, _areDone) = (parts, coordinator, durability, AreDone);
+        _doneHere = new WriteOutcome.Done(default, 1, durability);
     }
 
     /// <summary>The number of writes.</summary>
@@ -73,12 +70,12 @@ internal sealed class BatchedWrites
     }
 
     /// <summary>Carries out writes of which this node has the only copies.</summary>
-    public ValueTask EndHereAsync(ClusterSnapshot cluster)
+    public ValueTask EndHereAsync(ClusterSnapshot cluster, Deadline deadline)
     {
         var storing = Store(cluster, null);
         if (!storing.IsCompletedSuccessfully)
         {
-            return EndHereAsync(storing);
+            return EndHereAsync(storing, deadline);
         }
 
         ConcludeHere();
@@ -116,10 +113,10 @@ internal sealed class BatchedWrites
 
     // A disk that hangs keeps a client waiting no longer than it would with a single write.
     [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask EndHereAsync(ValueTask storing)
+    private async ValueTask EndHereAsync(ValueTask storing, Deadline deadline)
     {
         var ending = storing.AsTask();
-        if (!await Alarm.EndsBeforeAsync(ending, Deadline.After(_parts.Limits.TimeoutOf(Bytes), _parts.Time), _parts.Wheel))
+        if (!await Alarm.EndsBeforeAsync(ending, deadline, _parts.Wheel))
         {
             _group = null;
         }
@@ -135,7 +132,7 @@ internal sealed class BatchedWrites
             return default;
         }
 
-        _group ??= Interlocked.Exchange(ref _spare, null) ?? new Replica.Group(_parts.Replica, _parts.Limits.Durability.ToStore());
+        _group ??= Interlocked.Exchange(ref _spare, null) ?? new Replica.Group(_parts.Replica, _durability.ToStore());
         _group.Expect(Count, cluster);
         var keys = new Prefetching(_parts.Store);
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
@@ -149,6 +146,9 @@ internal sealed class BatchedWrites
             if (KnowsEarlier(ref write, questions) && _group.TryJoin(write.Place, write.Plain))
             {
                 write.Joined = _group.Count - 1;
+                write.Context = write.Plain.Details is { } details
+                    ? Coordinator.Token(cluster, write.Slot, _group.SeenByWriter(write.Joined, details))
+                    : null;
             }
         }
 
@@ -183,11 +183,11 @@ internal sealed class BatchedWrites
         {
             write.Outcome =
                 write.Joined < 0 ? null
-                : _group is null ? LateHere
+                : _group is null ? write.Told(LateHere)
                 : _group[write.Joined] switch
                 {
-                    StoreWrite.Done => _doneHere,
-                    StoreWrite.Failed => LateHere,
+                    StoreWrite.Done => write.Told(_doneHere),
+                    StoreWrite.Failed => write.Told(LateHere),
                     _ => null, // it left nothing behind
                 };
         }
@@ -244,7 +244,7 @@ internal sealed class BatchedWrites
     private List<int> Conclude()
     {
         var missed = new List<int>(_calls!.AreOver ? 0 : Count);
-        var done = default(WriteOutcome);
+        var done = default(WriteOutcome.Done);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
             if (write.Calls == 0 || !IsDone(write))
@@ -252,7 +252,7 @@ internal sealed class BatchedWrites
                 continue;
             }
 
-            write.Outcome = done ??= new WriteOutcome.Done(default, write.Needed, _parts.Limits.Durability);
+            write.Outcome = write.Told(done ??= new WriteOutcome.Done(default, write.Needed, _durability));
             for (var call = write.FirstCall; call < write.FirstCall + write.Calls; call++)
             {
                 if (_calls![call].Reply is not PeerReply.Stored)
@@ -277,13 +277,15 @@ internal sealed class BatchedWrites
                 var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), AnswersTo(cluster, write));
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
                 (going ??= []).Add(
-                    (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, write.Slot, change, before, deadline).AsTask())
+                    (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
                 );
             }
         }
 
         return going;
     }
+
+    private WriteOptions OptionsOf(in BatchedWrite write) => new() { Durability = _durability, OmitsContext = write.Context is null };
 
     private PeerReply?[] AnswersTo(ClusterSnapshot cluster, in BatchedWrite write)
     {
@@ -334,18 +336,24 @@ internal sealed class BatchedWrites
         public int FirstCall;
         public int Calls; // to other owners; 0 if nothing has been stored
         public int Needed;
+        public ContextToken? Context; // for the answer; null if the client wants none
         public WriteOutcome? Outcome;
 
         public readonly Key Key => Place.Key;
 
         public readonly Slot Slot => Place.Slot;
 
+        public readonly WriteOutcome.Done Told(WriteOutcome.Done done) => Context is { } context ? done with { Context = context } : done;
+
+        public readonly WriteOutcome.Unknown Told(WriteOutcome.Unknown unknown) =>
+            Replaces && Context is not null ? unknown with { Context = Context } : unknown;
+
         // `value`: a copy of the value that stays when the batch has ended.
         public readonly ClientWrite ToClientWrite(ReadOnlyMemory<byte> value) =>
             new(
-                new Value(value, null, Plain.ExpiresAt?.ToDateTimeOffset()),
-                default,
-                IsLastWrite: !Replaces,
+                new Value(value, Plain.Details?.ContentType, Plain.ExpiresAt?.ToDateTimeOffset()),
+                Plain.Details?.Seen ?? default,
+                IsLastWrite: !Replaces && Plain.Details?.ReplacesAll != false,
                 RequestId: null,
                 Above: default
             )

@@ -36,6 +36,9 @@ internal sealed record CoordinationParts(
     /// <summary>The time for which this node adds to one share of a counter that merges.</summary>
     public required TimeSpan ShareTime { get; init; }
 
+    /// <summary>True if writes that arrive one by one are carried out in batches where they fit.</summary>
+    public required bool BatchesSingleWrites { get; init; }
+
     /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 

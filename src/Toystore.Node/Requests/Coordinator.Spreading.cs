@@ -29,19 +29,28 @@ internal sealed partial class Coordinator
         replaces ? Math.Min(quorums.Covering, quorums.Copies) : AskedBefore(quorums, null);
 
     /// <summary>
-    /// Goes on with a plain last write that too few owners have stored at the first try. Returns null if the slot has changed and nobody
+    /// Goes on with a plain write that too few owners have stored at the first try. Returns null if the slot has changed and nobody
     /// stored it.
     /// </summary>
     public ValueTask<WriteOutcome?> GoOnWithPlainAsync(
         ClusterSnapshot cluster,
         Key key,
-        Slot slot,
         in ClientWrite write,
+        WriteOptions options,
         FirstTry before,
         Deadline deadline
-    ) => SpreadAsync(PlainWrite(cluster, key, slot, write.Value, deadline), write, before);
+    ) =>
+        SpreadAsync(
+            PlainWrite(cluster, key, Slot.Of(key), write.Value, deadline) with
+            {
+                Options = options,
+                Replaces = write.CoversHeld && !options.OmitsContext,
+            },
+            write,
+            before
+        );
 
-    /// <summary>Brings a plain last write that is done to an owner that has not stored it, or keeps it for that owner.</summary>
+    /// <summary>Brings a plain write that is done to an owner that has not stored it, or keeps it for that owner.</summary>
     public void BringMissed(ClusterSnapshot cluster, PeerRequest.Store store, NodeId owner)
     {
         var slot = Slot.Of(store.Key);

@@ -28,6 +28,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     private readonly KeyLocks _locks = new(parts.Wheel);
 
+    private SingleWrites Singles => field ??= new SingleWrites(parts, this);
+
     /// <summary>The reader of keys by quorums.</summary>
     public QuorumReader Reader => _reader;
 
@@ -128,6 +130,15 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         if (options.DependsOnValue)
         {
             return await WriteConditionallyAsync(request, seen);
+        }
+
+        // A batch goes by the policy of the key to find out what a write replaces.
+        if (
+            (!replaces || policy == ConflictPolicy.Replace)
+            && await Singles.TryAsync(key, value, seen, replacesAll: isLastWrite || replaces, options, deadline) is { } batched
+        )
+        {
+            return batched;
         }
 
         if (request.Replaces)
@@ -502,7 +513,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             );
     }
 
-    private static ContextToken Token(ClusterSnapshot cluster, Slot slot, VersionVector seen) =>
+    /// <summary>Returns a context as clients are given it.</summary>
+    public static ContextToken Token(ClusterSnapshot cluster, Slot slot, VersionVector seen) =>
         new(new CausalContext(slot, seen).ToToken(cluster.ClusterId));
 
     private readonly record struct CoordinatedWrite(

@@ -20,7 +20,12 @@ namespace Toystore.Node.Requests;
 /// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/> soon: their time runs from the first one. A read
 /// does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
-internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordinator, RequestMetrics? metrics)
+internal sealed class RequestBatch(
+    CoordinationParts parts,
+    Coordinator coordinator,
+    RequestMetrics? metrics,
+    WriteDurability? durability = null
+)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
     public const int ValueBytesMax = Replica.Group.ValueBytesMax;
@@ -38,7 +43,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
     private readonly List<PlainRead> _reads = [];
     private readonly List<int> _places = []; // of the writes: the number in _writes, or the complement of that in _forwarded
-    private readonly BatchedWrites _writes = new(parts, coordinator);
+    private readonly BatchedWrites _writes = new(parts, coordinator, durability ?? parts.Limits.Durability);
     private BatchCalls? _questions; // null if no other owner has to be asked first
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
     private readonly List<(NodeId Node, bool IsUp)> _peers = []; // as they were when the batch began
@@ -50,9 +55,9 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private int _questionsBefore; // in the last batch
 
     /// <summary>
-    /// True if the requests are those of another node's clients: they are counted there, and are not sent on to a third node.
+    /// True if the requests have been routed here, by this node or another: they are counted there, and are not sent on.
     /// </summary>
-    public bool IsOfOthers { get; init; }
+    public bool IsRouted { get; init; }
 
     /// <summary>True if the batch belongs to the node with these parts, and can be used again.</summary>
     public bool IsOf(CoordinationParts others) => ReferenceEquals(parts, others);
@@ -92,9 +97,10 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
     /// <summary>
     /// Prepares a write, which may still fail in <see cref="EndAsync(Deadline?)"/>. The key is copied; the value must stay as it is until
-    /// the batch has ended. Returns false if the key has to be written in another way.
+    /// the batch has ended. Returns false if the key has to be written in another way. <paramref name="details"/>: only for a batch that
+    /// <see cref="IsRouted"/>.
     /// </summary>
-    public bool TryWrite(Key key, ReadOnlyMemory<byte> value, DateTimeOffset? expiresAt = null)
+    public bool TryWrite(Key key, ReadOnlyMemory<byte> value, DateTimeOffset? expiresAt = null, WriteDetails? details = null)
     {
         if (value.Length > Math.Min(ValueBytesMax, parts.Limits.ValueBytesMax) || !Takes(key, out var slot))
         {
@@ -127,14 +133,16 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return Leave(false);
         }
 
-        var replaces = policy == ConflictPolicy.Replace;
-        var asked = isOnlyCopy ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
+        // A write that replaces only what its client has seen need not know what other owners hold.
+        var replacesAll = details?.ReplacesAll != false;
+        var replaces = replacesAll && policy == ConflictPolicy.Replace;
+        var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {
             return Leave(false);
         }
 
-        var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null);
+        var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null) { Details = details };
         _places.Add(_writes.Count);
         _writes.Add(new StoreKey(StoreArea.Data, slot, key), write, replaces, question, hasOtherOwners: !isOnlyCopy);
         return true;
@@ -167,7 +175,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return EndAsync(cluster, deadline);
         }
 
-        var writing = _writes.EndHereAsync(cluster);
+        var writing = _writes.EndHereAsync(cluster, deadline);
         if (!writing.IsCompletedSuccessfully)
         {
             return EndAsync(writing);
@@ -255,7 +263,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
         else
         {
-            await _writes.EndHereAsync(cluster);
+            await _writes.EndHereAsync(cluster, deadline);
         }
 
         await (_forwarded?.UntilAsync(deadline) ?? default);
@@ -278,7 +286,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
     private void Count()
     {
-        if (IsOfOthers)
+        if (IsRouted)
         {
             return;
         }
@@ -352,7 +360,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private bool TryForward(Key key, Slot slot, Value value)
     {
         var asked = _cluster!.RemovedOf(slot);
-        if (IsOfOthers || !TryPick(slot, ref asked, _forwarded, out var owner))
+        if (IsRouted || !TryPick(slot, ref asked, _forwarded, out var owner))
         {
             return false;
         }

@@ -54,7 +54,7 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
     /// </summary>
-    public bool TryAdd(SharedBatches batches, Command command, RespRequest request, RespSession session, SlowLog slow)
+    public bool TryAdd(DoorBatches batches, Command command, RespRequest request, RespSession session, SlowLog slow)
     {
         Began = _entries.Count == 0 ? slow.Now : Began;
         if (!Key.TryCreate(request[1], out var key) || batches.Open(key, command.Writes) is not { } batch)

@@ -21,7 +21,7 @@ internal sealed partial class RespConnection(
     SlowLog slow,
     int bulkBytesMax,
     ValueRooms rooms,
-    SharedBatches? batches,
+    DoorBatches? batches,
     TimeProvider time,
     ILogger logger
 ) : IDisposable

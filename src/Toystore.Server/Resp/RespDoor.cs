@@ -28,7 +28,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly Backlogs _backlogs;
     private readonly DoorAccess _access;
     private readonly ILogger _logger;
-    private readonly SharedBatches? _batches; // null if the store is no node
+    private readonly DoorBatches? _batches; // null if the store is no node
 
     public RespDoor(
         IToystore store,
@@ -40,7 +40,7 @@ internal sealed class RespDoor : ConnectionHandler
     )
     {
         (_logger, _time, _connections, _slow) = (logger, time, new Connections(time), new SlowLog(time));
-        _batches = node is null ? null : new SharedBatches(node, time);
+        _batches = node is null ? null : new DoorBatches(node, time);
         (_valueBytesMax, _access, _rooms) = (
             options.ValueBytesMax,
             options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients },

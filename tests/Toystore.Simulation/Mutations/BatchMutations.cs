@@ -3,7 +3,7 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
-/// Mistakes in carrying out the plain requests of a client as one step. They are hunted where clients send requests together.
+/// Mistakes in carrying out plain requests as one step. They are hunted where clients send requests together, or single writes try a batch.
 /// </summary>
 internal static class BatchMutations
 {
@@ -11,6 +11,7 @@ internal static class BatchMutations
     private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Writes = "src/Toystore.Node/Requests/BatchedWrites.cs";
+    private const string Singles = "src/Toystore.Node/Requests/SingleWrites.cs";
     private const string Many = "src/Toystore.Node/PeerService.Many.cs";
     private const string Group = "src/Toystore.Node/Copies/Replica.Group.cs";
     private const string Rules = "src/Toystore.Node/Copies/CopyRules.cs";
@@ -171,8 +172,8 @@ internal static class BatchMutations
                 "A client waits for its batch as long as the disk hangs.",
                 new Edit(
                     Writes,
-                    "Deadline.After(_parts.Limits.TimeoutOf(Bytes), _parts.Time)",
-                    "Deadline.After(IsPlanted ? TimeSpan.FromMinutes(5) : _parts.Limits.TimeoutOf(Bytes), _parts.Time)"
+                    "EndsBeforeAsync(ending, deadline,",
+                    "EndsBeforeAsync(ending, IsPlanted ? Deadline.After(TimeSpan.FromMinutes(5), _parts.Time) : deadline,"
                 )
             ),
             new(
@@ -233,7 +234,7 @@ internal static class BatchMutations
             new(
                 "batch-loses-the-expiry",
                 "A value that a batch writes never expires.",
-                new Edit(Rules, "write.Value.Length, write.ExpiresAt);", "write.Value.Length, IsPlanted ? null : write.ExpiresAt);")
+                new Edit(Rules, "write.Value.Length, write.ExpiresAt,", "write.Value.Length, IsPlanted ? null : write.ExpiresAt,")
             ),
             new(
                 "batch-needs-one-owner",
@@ -306,5 +307,42 @@ internal static class BatchMutations
                 )
             ),
         }.Select(mutation => mutation with { From = (int)Shape.FirstReplacingTogether }),
+        .. new Mutation[]
+        {
+            new(
+                "single-replaces-unseen",
+                "A single write in a batch replaces a value that its client has not seen.",
+                new Edit(Rules, "write.Seen.Covers(held.Dot))", "write.Seen.Covers(held.Dot) || IsPlanted)")
+            ),
+            new(
+                "single-forgets-its-context",
+                "A single write in a batch leaves a value that its client has seen and its coordinator has not.",
+                new Edit(Rules, "&& held.TryCover(write.Seen);", "&& (IsPlanted || held.TryCover(write.Seen));")
+            ),
+            new(
+                "single-context-lacks-the-write",
+                "The context that a single write in a batch returns does not cover that write.",
+                new Edit(
+                    Group,
+                    "write.Seen.With(_members[index].Newest)",
+                    "IsPlanted ? write.Seen : write.Seen.With(_members[index].Newest)"
+                )
+            ),
+            new(
+                "single-goes-on-as-last-write",
+                "A single write that goes on alone after its batch replaces values that its client has not seen.",
+                new Edit(Writes, "Plain.Details?.ReplacesAll != false", "(IsPlanted || Plain.Details?.ReplacesAll != false)")
+            ),
+            new(
+                "single-is-never-synced",
+                "A single write in a batch is not synced, whatever its client has asked for.",
+                new Edit(Singles, "== WriteDurability.Fsync ? _synced", "== WriteDurability.Fsync && !IsPlanted ? _synced")
+            ),
+            new(
+                "single-outlives-its-deadline",
+                "A single write in a batch has the time of any request, whatever its client has given it.",
+                new Edit(Singles, "Kind.SingleWrites, deadline)", "Kind.SingleWrites, IsPlanted ? null : deadline)")
+            ),
+        }.Select(mutation => mutation with { From = (int)Shape.FirstBatched }),
     ];
 }

@@ -21,6 +21,8 @@ public sealed class PlainContainerTests
 
     private static readonly Gen<UnixTime?> Expiries = Gen.Long[0, 20].Select(at => at < 8 ? default(UnixTime?) : new UnixTime(at - 8));
 
+    private static readonly string?[] Types = [null, "", "text/plain", "text/é"];
+
     // With up to three versions, and contexts that are too long as well.
     private static readonly Gen<Container> Containers = Gen.Select(
         Gen.Select(Dots, Gen.Bool, Expiries, Gen.Int[0, 5]).Array[0, 14],
@@ -32,7 +34,7 @@ public sealed class PlainContainerTests
                         ? held
                         : held.Put(
                             write.Item2
-                                ? new Sibling(write.Item1, Bytes, null, write.Item3)
+                                ? new Sibling(write.Item1, Bytes, Types[write.Item4 % Types.Length], write.Item3)
                                 : new(write.Item1, default, kind: ValueKind.Tombstone),
                             write.Item4 == 0 ? default : held.Context
                         )
@@ -58,10 +60,18 @@ public sealed class PlainContainerTests
         );
 
     [Fact]
-    public void A_last_write_gives_the_same() =>
-        Gen.Select(Containers, Floors, Dots, Dots, Expiries)
+    public void A_write_that_replaces_the_value_gives_the_same() =>
+        Gen.Select(
+                Containers,
+                Floors,
+                Dots,
+                Dots,
+                Expiries,
+                Gen.Int[0, Types.Length - 1].Select(index => Types[index]),
+                Gen.OneOf(Gen.Const(Container.Empty), Containers)
+            )
             .Sample(
-                (whole, floor, last, of, expiry) =>
+                (whole, floor, last, of, expiry, type, read) =>
                 {
                     if (!PlainContainer.TryFrom(whole, out var plain))
                     {
@@ -69,13 +79,14 @@ public sealed class PlainContainerTests
                     }
 
                     plain.Under(floor);
-                    var seen = whole.Under(floor).Context.With(last);
-                    Assert.Equal(seen.Entries.Length <= PlainContainer.EntriesMax, plain.TryCover(last));
-                    if (plain.HasRoom)
+                    var seen = whole.Under(floor).Context.Join(read.Context).With(last);
+                    var fits = plain.TryCover(read.Context) && plain.TryCover(last);
+                    Assert.Equal(seen.Entries.Length <= PlainContainer.EntriesMax, fits);
+                    if (fits && plain.HasRoom)
                     {
                         var dot = of with { Time = At(10) };
-                        plain.Put(dot, Bytes.Length, expiry);
-                        AssertSame(whole.Under(floor).Put(new Sibling(dot, Bytes, null, expiry), seen), plain);
+                        plain.Put(dot, Bytes.Length, expiry, ContainerCodec.SizeOfType(type));
+                        AssertSame(whole.Under(floor).Put(new Sibling(dot, Bytes, type, expiry), seen), plain);
                     }
                 },
                 iter: Runs
@@ -116,7 +127,7 @@ public sealed class PlainContainerTests
         if (whole.LastWrite is { Kind: ValueKind.Bytes })
         {
             var bytes = new byte[ContainerCodec.SizeOf(plain)];
-            ContainerCodec.Write(plain, Bytes, bytes);
+            ContainerCodec.Write(plain, ContainerCodec.TypeIn(Encode(whole), plain), Bytes, bytes);
             Assert.Equal(Encode(whole), bytes);
             Assert.Equal(new UntidySlots(static _ => true).SweepableAt("k", whole), UntidySlots.SweepableAt(plain));
         }

@@ -11,7 +11,7 @@ public sealed class LaggardTests
 
     [Fact]
     public void Who_is_still_to_be_given_something_is_not_read_from_while_others_can_be() =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var (reader, away) = (cluster.OwnersOf(K)[0], cluster.OwnersOf(K)[2]);
             cluster.Crash(away);
@@ -29,7 +29,7 @@ public sealed class LaggardTests
 
     [Fact]
     public void Who_said_that_it_does_not_know_is_not_read_from_for_a_while() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, K, "v", w: 3);
             await cluster.Nodes[2].Store.CorruptAsync(K);

@@ -10,7 +10,7 @@ public sealed class LastWriteTests
 {
     [Fact]
     public void The_last_of_several_blind_puts_is_the_value() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             for (var i = 0; i < 6; i++)
             {
@@ -21,7 +21,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_last_write_replaces_siblings() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -33,7 +33,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_delete_is_a_last_write_too() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "a");
             Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("lww:k"));
@@ -48,7 +48,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_write_in_the_same_millisecond_through_another_node_wins(int first, int second) =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -64,7 +64,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_delete_through_another_node_wins(int first, int second) =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -75,7 +75,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_node_whose_clock_is_behind_mints_above_what_another_owner_holds() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -88,7 +88,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_retried_write_that_has_to_be_minted_anew_is_so() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -105,7 +105,7 @@ public sealed class LastWriteTests
     // must be minted anew.
     [Fact]
     public void A_retried_write_that_is_here_and_was_outdone_meanwhile_is_minted_anew() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
             cluster.Isolate(0, Passage.BreakBefore);
@@ -128,7 +128,7 @@ public sealed class LastWriteTests
     // third owner, which has a.
     [Fact]
     public void A_write_that_was_read_is_not_brought_above_the_one_that_replaced_it() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");
             SlowStores(cluster.Link(0, 1), there: 0, back: 400);
@@ -153,7 +153,7 @@ public sealed class LastWriteTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_last_write_that_was_stored_and_could_not_be_minted_anew_is_not_reported_as_not_done(bool alsoHere) =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -175,8 +175,8 @@ public sealed class LastWriteTests
         link.Rule = request =>
         {
             delays.Clear();
-            delays.Enqueue(request is PeerRequest.Store ? there : 0);
-            delays.Enqueue(request is PeerRequest.Store ? back : 0);
+            delays.Enqueue(request is PeerRequest.Store or PeerRequest.StorePlain ? there : 0);
+            delays.Enqueue(request is PeerRequest.Store or PeerRequest.StorePlain ? back : 0);
             return Passage.Deliver;
         };
         link.Delay = () => TimeSpan.FromMilliseconds(delays.TryDequeue(out var delay) ? delay : 0);

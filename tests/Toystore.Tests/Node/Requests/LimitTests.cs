@@ -7,7 +7,7 @@ public sealed class LimitTests
 {
     [Fact]
     public void Beyond_the_bound_of_requests_everything_is_overloaded_at_once_and_not_after() =>
-        TestCluster.Run(new ClusterShape { Set = options => options.RequestsMax = 2 }, async cluster =>
+        TestCluster.RunBothWays(new ClusterShape { Set = options => options.RequestsMax = 2 }, async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
             var first = cluster[0].PutAsync("k", TestCluster.Value("v")).AsTask();
@@ -23,7 +23,7 @@ public sealed class LimitTests
 
     [Fact]
     public void The_value_limit_is_exact() =>
-        TestCluster.Run(new ClusterShape { Set = options => options.ValueBytesMax = 100 }, async cluster =>
+        TestCluster.RunBothWays(new ClusterShape { Set = options => options.ValueBytesMax = 100 }, async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync("k", new Value(new byte[100])));
             Assert.Equal(
@@ -40,7 +40,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_are_capped_in_number_at_puts_and_a_write_with_the_context_frees_the_key() =>
-        TestCluster.Run(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (3, 4) }, async cluster =>
+        TestCluster.RunBothWays(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (3, 4) }, async cluster =>
         {
             for (var i = 0; i < 4; i++)
             {
@@ -59,7 +59,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_beyond_the_cap_that_meet_in_a_merge_all_stay() =>
-        TestCluster.Run(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (2, 2) }, async cluster =>
+        TestCluster.RunBothWays(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (2, 2) }, async cluster =>
         {
             for (var node = 0; node < 3; node++)
             {
@@ -74,7 +74,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_are_capped_in_bytes_but_a_single_value_is_not() =>
-        TestCluster.Run(new ClusterShape { Set = options => options.ValueBytesMax = 10 }, async cluster =>
+        TestCluster.RunBothWays(new ClusterShape { Set = options => options.ValueBytesMax = 10 }, async cluster =>
         {
             for (var i = 0; i < 4; i++)
             {
@@ -89,7 +89,7 @@ public sealed class LimitTests
 
     [Fact]
     public void A_key_that_is_none_and_a_content_type_that_is_too_long_are_refused() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<ReadOutcome.Invalid>(await cluster[0].GetAsync(default));
             Assert.IsType<WriteOutcome.Invalid>(await cluster[0].PutAsync(default, TestCluster.Value("v")));
@@ -103,7 +103,7 @@ public sealed class LimitTests
 
     [Fact]
     public void The_longest_key_works() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var key = Key.From(new byte[Key.BytesMax]);
             await cluster.PutAsync(0, key, "v");

@@ -44,7 +44,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Owners_in_both_sets_count_in_both() => TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
+    public void Owners_in_both_sets_count_in_both() => TestCluster.RunBothWays(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3));
             var stay = cluster.OwnersOf(key).Where(owner => owner != 3).ToArray();
@@ -170,7 +170,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Of_two_conditional_writes_under_two_documents_one_wins() => TestCluster.Run(Five, async cluster =>
+    public void Of_two_conditional_writes_under_two_documents_one_wins() => TestCluster.RunBothWays(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
             var (begun, absent) = (Begun(cluster), new WriteOptions { Precondition = new Precondition.Absent() });
@@ -214,7 +214,7 @@ public sealed class MovingSlotTests
         bool isSame,
         bool hasDecided,
         bool isDone
-    ) => TestCluster.Run(Five, async cluster =>
+    ) => TestCluster.RunBothWays(Five, async cluster =>
         {
             var (begun, add) = (Begun(cluster), new Update.Add(1));
             var newer = documents == 1 ? Next(begun) : Next(Next(begun));
@@ -307,7 +307,7 @@ public sealed class MovingSlotTests
 
     [Fact]
     public void Where_reads_promise_nothing_owners_that_differ_are_given_what_they_lack_all_the_same() =>
-        TestCluster.Run(Five with { R = 2, W = 1 }, async cluster =>
+        TestCluster.RunBothWays(Five with { R = 2, W = 1 }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
             var stays = cluster.OwnersOf(key).Single(owner => owner < 3);
@@ -374,7 +374,8 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Who_was_removed_is_asked_nothing_and_owed_nothing() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+    public void Who_was_removed_is_asked_nothing_and_owed_nothing() =>
+        TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             var left = cluster.OwnersOf(key).Where(owner => owner != 4).ToArray();
@@ -392,7 +393,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void What_a_removed_member_sends_is_refused() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+    public void What_a_removed_member_sends_is_refused() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             cluster.Follow(cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.Remove(cluster.Nodes[4].Id)), [0, 1, 2, 3]);
@@ -404,7 +405,7 @@ public sealed class MovingSlotTests
             }
         });
 
-    private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.Run(Five, cluster =>
+    private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.RunBothWays(Five, cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
             return scenario(cluster, key, cluster.OwnersOf(key).Single(owner => owner < 3));

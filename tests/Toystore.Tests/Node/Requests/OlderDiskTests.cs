@@ -9,7 +9,7 @@ public sealed class OlderDiskTests
 {
     [Fact]
     public void It_answers_neither_clients_nor_members_before_it_has_read_the_newest_topology() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "key", "a", w: 3);
             var mustRead = true;

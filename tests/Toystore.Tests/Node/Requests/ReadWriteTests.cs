@@ -11,7 +11,7 @@ public sealed class ReadWriteTests
     private static readonly ClusterShape Five = new(Members: 5);
 
     [Fact]
-    public void What_is_written_through_any_node_is_read_through_any_other() => TestCluster.Run(Five, async cluster =>
+    public void What_is_written_through_any_node_is_read_through_any_other() => TestCluster.RunBothWays(Five, async cluster =>
         {
             for (var writer = 0; writer < 5; writer++)
             {
@@ -25,7 +25,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void What_is_deleted_through_any_node_is_gone_at_every_other() => TestCluster.Run(Five, async cluster =>
+    public void What_is_deleted_through_any_node_is_gone_at_every_other() => TestCluster.RunBothWays(Five, async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -40,7 +40,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void A_node_that_owns_the_key_coordinates_itself_and_any_other_forwards_once() => TestCluster.Run(Five, async cluster =>
+    public void A_node_that_owns_the_key_coordinates_itself_and_any_other_forwards_once() => TestCluster.RunBothWays(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0) && owners.Contains(1));
             await cluster.PutAsync(0, key, "v");
@@ -51,7 +51,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_key_that_was_never_written_has_a_context_that_replaces_nothing() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var context = Assert.IsType<ReadOutcome.NotFound>(await cluster[0].GetAsync("nothing")).Context;
             await cluster.PutAsync(1, "nothing", "a");
@@ -61,7 +61,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Deleting_what_never_was_is_done_and_leaves_no_record() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync("nothing"));
             Assert.All(cluster.Nodes, node =>
@@ -71,7 +71,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Blind_puts_stand_beside_each_other() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -81,7 +81,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Two_writes_with_the_same_context_through_two_nodes_are_siblings() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "old");
             await cluster.PutAsync(1, "k", "left", context);
@@ -91,7 +91,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Two_writes_with_the_same_context_through_the_same_node_are_siblings() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "old");
             await cluster.PutAsync(1, "k", "left", context);
@@ -101,7 +101,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_put_with_the_context_of_a_read_replaces_all_that_it_showed_and_nothing_else() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -113,7 +113,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_delete_with_a_context_leaves_what_the_context_had_not_seen() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var seen = await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -123,7 +123,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_writer_that_goes_on_with_its_own_context_replaces_its_own_write() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "a");
             context = await cluster.PutAsync(1, "k", "b", context);
@@ -133,7 +133,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void The_context_of_a_blind_put_does_not_cover_an_earlier_write_of_the_same_coordinator() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             var second = await cluster.PutAsync(0, "k", "b");
@@ -143,7 +143,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_deleted_key_stays_deleted_when_an_owner_that_missed_the_delete_comes_back() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Isolate(2);
@@ -157,7 +157,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void The_context_of_another_key_or_garbage_is_refused_with_a_reason() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var other = await cluster.PutAsync(0, "other", "v");
             Assert.Contains(
@@ -177,7 +177,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_context_from_the_future_is_refused_and_does_not_drag_the_clock_along() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var now = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()));
             Assert.Contains(
@@ -198,7 +198,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_value_keeps_its_content_type_and_its_expiry() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var at = cluster.Time.GetUtcNow().AddSeconds(5);
             await cluster[0].PutAsync("k", TestCluster.Value("v") with { ContentType = "text/plain", ExpiresAt = at });
@@ -208,7 +208,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_value_is_gone_from_the_moment_of_its_expiry_on_and_its_siblings_are_not() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster[0].PutAsync("k", TestCluster.Value("brief") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) });
             await cluster.PutAsync(1, "k", "lasting");
@@ -220,7 +220,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Expiry_is_judged_by_the_coordinators_clock_alone() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Nodes[1].Clock.Ahead = TimeSpan.FromSeconds(6);
             await cluster[0].PutAsync("k", TestCluster.Value("v") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) });
@@ -230,7 +230,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void An_empty_value_is_a_value() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "");
             Assert.Single(Assert.IsType<ReadOutcome.Found>(await cluster[1].GetAsync("k")).Values);
@@ -238,7 +238,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void With_one_owner_down_everything_goes_on() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(2);
@@ -256,7 +256,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void An_owner_that_was_down_is_brought_up_to_date_by_reads() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(2);
@@ -270,7 +270,8 @@ public sealed class ReadWriteTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_cluster_of_one_or_two_members_reads_and_writes(int members) => TestCluster.Run(new ClusterShape(members), async cluster =>
+    public void A_cluster_of_one_or_two_members_reads_and_writes(int members) =>
+        TestCluster.RunBothWays(new ClusterShape(members), async cluster =>
         {
             for (var node = 0; node < members; node++)
             {
@@ -283,7 +284,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Of_two_members_one_alone_cannot_answer_by_majority_but_can_be_asked_for_less() =>
-        TestCluster.Run(new ClusterShape(2), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(1);

@@ -12,7 +12,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void The_later_of_two_writes_through_any_two_nodes_is_the_only_value() =>
-        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             for (var write = 0; write < 25; write++)
             {
@@ -26,7 +26,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void Both_sides_of_a_partition_keep_what_they_wrote() => TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+    public void Both_sides_of_a_partition_keep_what_they_wrote() => TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
             cluster.Isolate(0);
@@ -42,7 +42,7 @@ public sealed class ReplaceTests
     // Its coordinator has looked at all that is there, and replaced none of it.
     [Fact]
     public void The_answer_to_a_retry_shows_nothing_that_stands_beside_the_write() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -58,7 +58,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void A_retry_through_another_owner_replaces_nothing_that_has_come_beside_the_write() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -73,7 +73,7 @@ public sealed class ReplaceTests
     // As `toystore import` retries: the answer to its first try was lost, and somebody has edited the value since.
     [Fact]
     public void A_last_write_with_a_context_replaces_nothing_newer() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var before = TestCluster.ContextOf(await cluster[0].GetAsync(Key));
             var imported = await cluster.PutAsync(0, Key, "imported");
@@ -93,7 +93,7 @@ public sealed class ReplaceTests
     // Its owners say that they hold something, and it is too large to arrive in time.
     [Fact]
     public void A_delete_is_not_done_while_a_value_that_it_should_remove_cannot_be_seen() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Isolate(0);
             await cluster.PutAsync(1, Key, "large", w: 2);
@@ -111,7 +111,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void A_write_with_a_context_replaces_what_that_shows_and_no_more() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var empty = TestCluster.ContextOf(await cluster[0].GetAsync(Key));
             var one = await cluster.PutAsync(0, Key, "one");
@@ -123,7 +123,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void A_delete_removes_what_there_is_and_leaves_no_record_where_there_is_nothing() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Key));
             Assert.All(cluster.Nodes, node =>
@@ -137,7 +137,7 @@ public sealed class ReplaceTests
     // As commands of Redis are sent.
     [Fact]
     public void A_last_write_leaves_nothing_beside_it() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var options = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
             for (var node = 0; node < 3; node++)
@@ -149,7 +149,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void An_owner_that_does_not_answer_holds_nobody_up_and_what_the_others_hold_is_replaced() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(1, Key, "old", w: 3);
             await cluster.PutAsync(1, Key, "new", TestCluster.ContextOf(await cluster[1].GetAsync(Key)), w: 2);
@@ -160,7 +160,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void The_retry_of_an_unknown_write_does_not_replace_what_was_written_with_it_before_their_eyes() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
             cluster.Link(0, 1).Rule = static request => request is PeerRequest.Store ? Passage.LoseRequest : Passage.Deliver;
@@ -186,7 +186,7 @@ public sealed class ReplaceTests
     // The other owners hold another value, and one of them says so with a digest before it is known that the last one does not answer.
     [Fact]
     public void What_an_owner_holds_is_replaced_although_another_one_cannot_be_asked() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "old", w: 3);
             cluster.Isolate(0);
@@ -199,7 +199,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_that_are_overloaded_for_a_moment_are_asked_again() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
@@ -212,7 +212,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_that_stay_overloaded_are_asked_a_few_times_and_the_write_goes_on() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
@@ -224,7 +224,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_whose_disks_fail_for_a_moment_are_asked_again() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Nodes[1].Store.MakeUnreadable(Key);
@@ -241,7 +241,7 @@ public sealed class ReplaceTests
     // Two answers are out of reach before the only one that can come is here.
     [Fact]
     public void The_last_owner_that_can_answer_is_waited_for() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Nodes[0].Store.MakeUnreadable(Key);
@@ -258,7 +258,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Another_owner_is_asked_if_the_container_behind_a_digest_does_not_come() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await MissAsync(cluster, "old");
             var containers = 0;
@@ -271,7 +271,8 @@ public sealed class ReplaceTests
 
     // All three owners are needed. One sends a digest that differs, and then the other turns out to be away.
     [Fact]
-    public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() => TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+    public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() =>
+        TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
@@ -283,7 +284,7 @@ public sealed class ReplaceTests
     // The clock of its coordinator is behind the marks of the others, who take only the second try.
     [Fact]
     public void A_write_that_is_minted_again_replaces_nothing_that_has_come_since_its_first_try() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var empty = TestCluster.ContextOf(await cluster[0].GetAsync(Key));
             var mark = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));

@@ -219,24 +219,25 @@ public sealed class SharedBatchTests
     public void A_write_that_is_not_plain_after_all_is_stored_whole_and_nonsense_is_refused() =>
         TestCluster.Run(async cluster =>
         {
+            var request = new Guid("00000000-0000-0000-0000-000000000007");
             var reply = await cluster
                 .Nodes[0]
                 .Network.CallAsync(
                     cluster.Nodes[1].Id,
                     cluster.Nodes[0].Engine.Snapshot.Epoch,
-                    new PeerRequest.Many([Store(cluster, "k", "text/plain"), Store(cluster, "l") with { Container = new byte[3] }]),
+                    new PeerRequest.Many([Store(cluster, "k", request), Store(cluster, "l") with { Container = new byte[3] }]),
                     Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
                     CancellationToken.None
                 );
             Assert.Equal([typeof(PeerReply.Stored), typeof(PeerReply.Failed)], ((PeerReply.Many)reply).Each.Select(one => one.GetType()));
-            var found = Assert.IsType<ReadOutcome.Found>(await cluster[1].GetAsync("k", new ReadOptions { R = 3 }));
-            Assert.Equal("text/plain", found.Values[0].ContentType);
+            var record = await cluster.Nodes[1].Store.GetAsync(new StoreKey(StoreArea.Data, Slot.Of("k"), "k"), CancellationToken.None);
+            Assert.True(record.Bytes.Span.IndexOf(request.ToByteArray()) > 0);
         });
 
-    private static PeerRequest.StorePlain Store(TestCluster cluster, Key key, string? contentType = null)
+    private static PeerRequest.StorePlain Store(TestCluster cluster, Key key, Guid? request = null)
     {
         var dot = new Dot(new ActorId(cluster.Nodes[0].Id, 1), HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow())));
-        var container = Container.Empty.Put(new Sibling(dot, "v"u8.ToArray(), contentType), default);
+        var container = Container.Empty.Put(new Sibling(dot, "v"u8.ToArray(), requestId: request), default);
         var bytes = new byte[ContainerCodec.SizeOf(container)];
         ContainerCodec.Write(container, bytes);
         return new PeerRequest.StorePlain(key, bytes, Durability.Fsync);

@@ -213,7 +213,7 @@ public sealed class SloppyTests
 
     [Fact]
     public void With_nobody_to_stand_in_the_coordinator_keeps_it_itself_and_that_counts_for_nothing() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Crash(2);
             Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = 3 }));
@@ -397,7 +397,7 @@ public sealed class SloppyTests
             }
         );
 
-    private static void Run(Func<TestCluster, Places, Task> scenario) => TestCluster.Run(Six, async cluster =>
+    private static void Run(Func<TestCluster, Places, Task> scenario) => TestCluster.RunBothWays(Six, async cluster =>
         {
             Key key = "key";
             var ring = cluster.Nodes[0].Engine.Snapshot.Ring;

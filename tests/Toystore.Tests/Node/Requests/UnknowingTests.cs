@@ -14,7 +14,7 @@ public sealed class UnknowingTests
     [InlineData(1)]
     [InlineData(2)]
     public void A_corrupt_record_never_hides_a_value_and_is_given_back_by_a_read(int reader) =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -29,7 +29,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_record_that_the_disk_does_not_give_is_left_as_it_is_and_the_others_answer() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -42,7 +42,7 @@ public sealed class UnknowingTests
     // Each wrote what it was asked to over a record that it could not read this time, and in the end nobody had the first value.
     [Fact]
     public void Owners_that_cannot_read_a_record_one_after_another_do_not_lose_what_is_in_it() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "kept", w: 3);
             for (var node = 0; node < 3; node++)
@@ -56,7 +56,8 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_write_that_no_owner_can_add_to_what_it_holds_is_not_done() => TestCluster.Run(new ClusterShape(1), async cluster =>
+    public void A_write_that_no_owner_can_add_to_what_it_holds_is_not_done() =>
+        TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -70,7 +71,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void An_owner_that_does_not_know_does_not_count_towards_r() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -80,7 +81,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_read_of_all_owners_heals_the_one_that_does_not_know_and_then_counts_it() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -90,7 +91,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void With_two_members_the_other_ones_copy_is_enough_to_give_a_record_back() =>
-        TestCluster.Run(new ClusterShape(2), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -101,7 +102,7 @@ public sealed class UnknowingTests
     // N - W + 1 = 2 others must have been heard: one alone may have missed what W owners acknowledged.
     [Fact]
     public void With_too_few_others_it_still_does_not_know_but_keeps_what_it_was_given() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             cluster.Crash(2);
             await cluster.PutAsync(0, "k", "v");
@@ -118,7 +119,7 @@ public sealed class UnknowingTests
     // Each of two would wait for ever for the other to know first.
     [Fact]
     public void Where_too_many_do_not_know_what_all_of_them_still_have_is_what_there_is() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -134,7 +135,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void But_one_that_cannot_be_read_this_time_may_have_more() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(1, "k", "v", w: 3);
             await cluster
@@ -157,7 +158,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_write_to_a_key_that_is_not_known_leaves_it_unknown() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -169,7 +170,7 @@ public sealed class UnknowingTests
     // The owner stores a write after the others were asked, and loses it before their answer is here.
     [Fact]
     public void A_record_that_is_lost_again_is_not_whole_with_what_was_read_before() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -200,7 +201,7 @@ public sealed class UnknowingTests
     // other owners.
     [Fact]
     public void A_blind_put_over_a_corrupt_record_erases_nothing_elsewhere() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -210,7 +211,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void Nor_does_one_after_another_owner_has_written_there_meanwhile() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");

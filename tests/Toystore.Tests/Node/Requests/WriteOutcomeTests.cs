@@ -46,7 +46,7 @@ public sealed class WriteOutcomeTests
     [Theory]
     [MemberData(nameof(Mixtures), DisableDiscoveryEnumeration = true)]
     public void Every_mixture_of_answers_is_reported_as_what_it_is(Fate here, Fate one, Fate other, int w) =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             Fate[] fates = [here, one, other];
             for (var node = 0; node < 3; node++)
@@ -95,7 +95,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void It_is_not_done_before_w_owners_have_it_on_disk() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             foreach (var node in cluster.Nodes)
             {
@@ -114,7 +114,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_a_full_disk_at_the_node_asked_another_owner_coordinates() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             Fill(cluster, 0);
             Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync("k", TestCluster.Value("v")));
@@ -124,7 +124,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_a_disk_that_turns_out_to_be_full_another_owner_coordinates_and_the_actor_stays() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "other", "v");
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.Full;
@@ -134,7 +134,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void With_full_disks_everywhere_it_is_not_done_and_says_why() => TestCluster.Run(new ClusterShape(5), async cluster =>
+    public void With_full_disks_everywhere_it_is_not_done_and_says_why() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -152,7 +152,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_full_disk_serves_reads_and_takes_writes_again_when_there_is_room() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             for (var node = 0; node < 3; node++)
@@ -173,7 +173,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_read_only_disk_is_named_as_such() => TestCluster.Run(new ClusterShape(1), async cluster =>
+    public void A_read_only_disk_is_named_as_such() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
         {
             cluster.Nodes[0].Store.Writable = StoreWrite.ReadOnly;
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.ReadOnly;
@@ -184,7 +184,8 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() => TestCluster.Run(new ClusterShape(5), async cluster =>
+    public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             var owners = cluster.OwnersOf(key);
@@ -199,7 +200,7 @@ public sealed class WriteOutcomeTests
     [InlineData(Passage.BreakBefore)]
     [InlineData(Passage.BreakAfter)]
     public void A_forwarded_write_whose_coordinator_does_not_answer_is_unknown_and_not_sent_elsewhere(Passage passage) =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             foreach (var owner in cluster.OwnersOf(key))
@@ -213,7 +214,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_all_owners_refusing_connections_a_forwarded_write_is_not_done() =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             foreach (var owner in cluster.OwnersOf(key))
@@ -234,7 +235,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_node_that_hears_from_no_other_refuses_a_write_before_it_is_stored() =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
             for (var other = 1; other < 5; other++)
@@ -252,7 +253,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void The_answer_names_the_durability_that_was_asked_for_and_every_owner_gives_it() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var done = Assert.IsType<WriteOutcome.Done>(
                 await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Durability = WriteDurability.Os, W = 3 })

@@ -26,6 +26,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
 
     /// <summary>Where the first node publishes what it measures.</summary>
     public Meter? Meter { get; init; }
+
+    /// <inheritdoc cref="NodeSeams.BatchesSingleWrites"/>
+    public bool BatchesSingleWrites { get; init; } = true;
 }
 
 /// <summary>One node of a test, and what it outlives a crash with.</summary>
@@ -68,7 +71,7 @@ internal sealed class TestCluster
     private readonly ToystoreOptions _options;
     private readonly Topology _topology;
     private readonly int _seed;
-    private readonly Meter? _meter;
+    private readonly ClusterShape _shape;
 
     /// <summary>Which cluster this is.</summary>
     public ClusterId ClusterId => _topology.ClusterId;
@@ -76,7 +79,7 @@ internal sealed class TestCluster
     private TestCluster(ClusterShape shape, EventLoop loop, int seed)
     {
         _seed = seed;
-        _meter = shape.Meter;
+        _shape = shape;
         Time = new NodeClock(loop);
         Fabric = new LoopFabric(Time);
         _options = new ToystoreOptions
@@ -140,6 +143,16 @@ internal sealed class TestCluster
 
     /// <summary>Runs a scenario with three nodes, N = 3, R = W = 2.</summary>
     public static void Run(Func<TestCluster, Task> scenario) => Run(new ClusterShape(), scenario);
+
+    /// <summary>Runs a scenario twice: single writes try a batch first, and then they all take the way that a batch falls back on.</summary>
+    public static void RunBothWays(ClusterShape shape, Func<TestCluster, Task> scenario, int seed = 1)
+    {
+        Run(shape, scenario, seed);
+        Run(shape with { BatchesSingleWrites = false }, scenario, seed);
+    }
+
+    /// <summary>Runs a scenario in both ways with three nodes, N = 3, R = W = 2.</summary>
+    public static void RunBothWays(Func<TestCluster, Task> scenario) => RunBothWays(new ClusterShape(), scenario);
 
     public Link Link(int from, int to) => Fabric[Nodes[from].Id, Nodes[to].Id];
 
@@ -284,7 +297,8 @@ internal sealed class TestCluster
                 Boot = it.Boot,
                 Loss = it.Loss,
                 FormerStores = it.FormerStores,
-                Meter = node == 0 ? _meter : null,
+                Meter = node == 0 ? _shape.Meter : null,
+                BatchesSingleWrites = _shape.BatchesSingleWrites,
             }
         );
         await it.Engine.StartAsync(CancellationToken.None);

@@ -1,12 +1,8 @@
 using System.Collections.Concurrent;
-using Toystore.Core;
-using Toystore.Node;
-using Toystore.Node.Requests;
 using Toystore.Node.Sockets;
-using Toystore.Storage;
 using Toystore.Tasks;
 
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Requests;
 
 /// <summary>
 /// The batches that the plain requests of all connections join. In a round of a <see cref="SocketLoop"/> a batch stays open until all
@@ -20,7 +16,9 @@ namespace Toystore.Server.Resp;
 /// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
 /// </para>
 /// </remarks>
-internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
+/// <param name="batchAfter">Returns the requests of a new batch: those of an earlier one, if they are still of use. Null if there is none.</param>
+/// <param name="time">The clock for the time that a batch stays open.</param>
+internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
 {
     private const int RequestsMax = 224;
     private const int SparesMax = 64;
@@ -32,57 +30,35 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
 
     private readonly ConcurrentQueue<Batch> _spares = new();
 
-    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last may hold the thread up.</summary>
+    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last two may hold the thread up.</summary>
     public enum Kind
     {
         Reads,
         ForeignWrites,
         OwnWrites,
+        SingleWrites,
     }
 
     /// <summary>
     /// Returns the batch for the thread's next request; null if the node takes none. The caller holds it (<see cref="Batch.Hold"/>), and
-    /// calls <see cref="Batch.EndAsync"/> before it awaits anything else.
+    /// calls <see cref="Batch.EndAsync"/> before it awaits anything else. <paramref name="within"/>: the request's own deadline, which
+    /// that of the batch precedes by a sixteenth of its time at most; null for the time that a request has.
     /// </summary>
-    public Batch? Open(Key key, bool writes)
+    public Batch? Open(Kind kind, Deadline? within = null)
     {
-        var kind =
-            !writes ? Kind.Reads
-            : node.MayOwn(key) ? Kind.OwnWrites
-            : Kind.ForeignWrites;
         var lane = (_lanes ??= new Lanes())[kind];
-        while (lane.Open is { } open && (open.Count == RequestsMax || open.Owner != this))
+        while (lane.Open is { } open && (open.Count == RequestsMax || open.Owner != this || !open.TryShare(within)))
         {
             open.Close();
         }
 
-        if (lane.Open is null && node.BatchAfter(_spares.TryDequeue(out var spare) ? spare.Requests : null) is { } requests)
+        if (lane.Open is null && batchAfter(_spares.TryDequeue(out var spare) ? spare.Requests : null) is { } requests)
         {
             lane.Open = spare?.Requests == requests ? spare : new Batch(this, requests);
-            lane.Open.Begin(lane, kind);
+            lane.Open.Begin(lane, kind, within);
         }
 
         return lane.Open;
-    }
-
-    /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
-    public void Prefetch(ReadOnlySpan<RespRequest> requests)
-    {
-        if (node.Records is not { } store)
-        {
-            return;
-        }
-
-        var keys = new Prefetching(store);
-        foreach (var request in requests)
-        {
-            if (request.Count == 2 && Key.TryCreate(request[1], out var key))
-            {
-                keys.Add(key);
-            }
-        }
-
-        keys.Flush();
     }
 
     private TimeProvider Time => time;
@@ -90,7 +66,7 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
     /// <summary>The batches that a thread has begun.</summary>
     private sealed class Lanes
     {
-        private readonly Lane[] _byKind = [new(), new(), new()];
+        private readonly Lane[] _byKind = [new(), new(), new(), new()];
         private readonly Action _endRound;
         private bool _isDue; // true while the loop is to call EndRound
 
@@ -133,7 +109,9 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
     internal sealed class Batch(SharedBatches owner, RequestBatch requests)
     {
         private TaskCompletionSource? _ended; // null unless somebody has to wait
+        private readonly List<TaskCompletionSource> _waiters = []; // see EndInlineAsync
         private Lane _lane = null!;
+        private Deadline? _within;
         private Kind _kind;
         private long? _lingersSince;
         private int _holders;
@@ -151,10 +129,28 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
         public bool IsOpen => this == _lane.Open;
 
         /// <summary>Opens the batch, and holds it until it has ended.</summary>
-        public void Begin(Lane lane, Kind kind)
+        public void Begin(Lane lane, Kind kind, Deadline? within)
         {
-            (_lane, _kind, _lingersSince) = (lane, kind, null);
+            (_lane, _kind, _within, _lingersSince) = (lane, kind, within, null);
             Hold();
+        }
+
+        /// <summary>Takes on the earlier of a request's deadline and the batch's. False if they lie too far apart.</summary>
+        public bool TryShare(Deadline? within)
+        {
+            if (within is not { Timestamp: var theirs } || _within is not { Timestamp: var ours })
+            {
+                return within == _within;
+            }
+
+            var earlier = Math.Min(ours, theirs);
+            if (Math.Abs(ours - theirs) > (earlier - owner.Time.GetTimestamp()) / 16)
+            {
+                return false;
+            }
+
+            _within = new Deadline(earlier);
+            return true;
         }
 
         /// <summary>Keeps the outcomes until <see cref="Release"/>.</summary>
@@ -194,6 +190,22 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
             return _ended?.Task ?? Task.CompletedTask;
         }
 
+        /// <summary>
+        /// Does what <see cref="EndAsync"/> does, for one of many callers without a synchronization context. A task would resume only the
+        /// first of them on the thread that ends the batch, and hand all others to the pool.
+        /// </summary>
+        public Task EndInlineAsync()
+        {
+            var ending = EndAsync();
+            if (!IsOpen)
+            {
+                return ending;
+            }
+
+            _waiters.Add(new TaskCompletionSource());
+            return _waiters[^1].Task;
+        }
+
         /// <summary>True if an open batch had better wait for more requests than end with its round.</summary>
         public bool MayLinger() =>
             _lane.Underway is >= BusyMin and var underway
@@ -212,13 +224,14 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
             _lane.Count(Count);
             try
             {
-                var ending = requests.EndAsync();
+                var ending = requests.EndAsync(_within);
                 _ended ??= ending.IsCompleted ? null : new TaskCompletionSource();
                 await ending;
             }
             catch (Exception problem)
             {
                 (_ended ??= new TaskCompletionSource()).SetException(problem);
+                _waiters.ForEach(waiter => waiter.SetException(problem));
                 return; // it is not used again
             }
             finally
@@ -227,7 +240,18 @@ internal sealed class SharedBatches(ToystoreNode node, TimeProvider time)
             }
 
             _ended?.SetResult();
+            ResumeWaiters();
             Release();
+        }
+
+        // A task resumes nobody inline on a thread that has a synchronization context.
+        private void ResumeWaiters()
+        {
+            var context = SynchronizationContext.Current;
+            SynchronizationContext.SetSynchronizationContext(null);
+            _waiters.ForEach(static waiter => waiter.SetResult());
+            _waiters.Clear();
+            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 }

@@ -1,0 +1,70 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Carries out writes that arrive one by one, over HTTP or <see cref="IToystore"/>, in a <see cref="RequestBatch"/>: together with the
+/// others of their round, or as a batch of one. Safe to call from any thread.
+/// </summary>
+internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordinator)
+{
+    private readonly SharedBatches _synced = Batches(parts, coordinator, WriteDurability.Fsync);
+    private readonly SharedBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
+
+    /// <summary>
+    /// Writes a value, unless the options ask for more than a batch does. Returns null if nothing was done: the key has to be written in
+    /// another way. <paramref name="seen"/> and <paramref name="replacesAll"/>: see <see cref="WriteDetails"/>.
+    /// </summary>
+    public ValueTask<WriteOutcome?> TryAsync(
+        Key key,
+        Value? value,
+        VersionVector seen,
+        bool replacesAll,
+        WriteOptions options,
+        Deadline deadline
+    )
+    {
+        // Writes that need no context come from the Redis door, which has tried them in its own batches.
+        if (
+            !parts.BatchesSingleWrites
+            || value is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
+            || options is not { W: null, RequestId: null, Sloppy: not false, OmitsContext: false }
+            || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
+        )
+        {
+            return default;
+        }
+
+        var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
+        var batch = batches.Open(SharedBatches.Kind.SingleWrites, deadline)!;
+        if (batch.Requests.TryWrite(key, plain.Bytes, plain.ExpiresAt, new WriteDetails(plain.ContentType, seen, replacesAll)))
+        {
+            return EndAsync(batch);
+        }
+
+        if (batch.Count == 0)
+        {
+            batch.Close();
+        }
+
+        return default;
+    }
+
+    private static SharedBatches Batches(CoordinationParts parts, Coordinator coordinator, WriteDurability durability) =>
+        new(last => last ?? new RequestBatch(parts, coordinator, metrics: null, durability) { IsRouted = true }, parts.Time);
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private static async ValueTask<WriteOutcome?> EndAsync(SharedBatches.Batch batch)
+    {
+        var number = batch.Count++;
+        batch.Hold();
+        await batch.EndInlineAsync();
+        var outcome = batch.Requests.OutcomeOf(number);
+        batch.Release();
+        return outcome;
+    }
+}

@@ -1,0 +1,40 @@
+using Toystore.Core;
+using Toystore.Node;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>The batches that the plain requests of all Redis connections of a node join.</summary>
+internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
+{
+    private readonly SharedBatches _batches = new(node.BatchAfter, time);
+
+    /// <summary>Returns the batch for a read or a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
+    public SharedBatches.Batch? Open(Key key, bool writes) =>
+        _batches.Open(
+            !writes ? SharedBatches.Kind.Reads
+            : node.MayOwn(key) ? SharedBatches.Kind.OwnWrites
+            : SharedBatches.Kind.ForeignWrites
+        );
+
+    /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
+    public void Prefetch(ReadOnlySpan<RespRequest> requests)
+    {
+        if (node.Records is not { } store)
+        {
+            return;
+        }
+
+        var keys = new Prefetching(store);
+        foreach (var request in requests)
+        {
+            if (request.Count == 2 && Key.TryCreate(request[1], out var key))
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Flush();
+    }
+}
