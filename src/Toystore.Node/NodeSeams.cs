@@ -74,7 +74,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The time for which a node adds to one share of a counter that merges; a minute by default.</summary>
     public TimeSpan ShareTime { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>True if writes that arrive one by one try a batch first. False keeps the way that they fall back on busy, for tests.</summary>
+    /// <summary>True if single writes try a batch first. Tests set it to false to exercise the fallback.</summary>
     public bool BatchesSingleWrites { get; init; } = true;
 
     /// <summary>The listeners to channels at this node.</summary>

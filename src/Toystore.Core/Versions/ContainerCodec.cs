@@ -97,7 +97,7 @@ public static partial class ContainerCodec
     internal static int WriteType(string? type, Span<byte> to) =>
         type is null ? 0 : 1 + (to[0] = (byte)Encoding.UTF8.GetBytes(type, to[1..]));
 
-    /// <summary>Returns the encoded content type in the bytes of a container that has nothing but what <paramref name="plain"/> keeps.</summary>
+    /// <summary>Returns the encoded content type in the bytes of a container that <paramref name="plain"/> describes in full.</summary>
     internal static ReadOnlySpan<byte> TypeIn(ReadOnlySpan<byte> bytes, in PlainContainer plain) =>
         bytes[..^(VarintSize(plain.ValueLength) + plain.ValueLength)][^plain.TypeLength..];
 

@@ -16,7 +16,7 @@ namespace Toystore.Node.Requests;
 /// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
 /// </para>
 /// </remarks>
-/// <param name="batchAfter">Returns the requests of a new batch: those of an earlier one, if they are still of use. Null if there is none.</param>
+/// <param name="batchAfter">Returns the requests for a new batch, given those of a spare one; null if the node takes none.</param>
 /// <param name="time">The clock for the time that a batch stays open.</param>
 internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
 {
@@ -30,7 +30,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
     private readonly ConcurrentQueue<Batch> _spares = new();
 
-    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last two may hold the thread up.</summary>
+    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last two may block.</summary>
     public enum Kind
     {
         Reads,

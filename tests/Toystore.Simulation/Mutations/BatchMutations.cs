@@ -329,11 +329,6 @@ internal static class BatchMutations
                 )
             ),
             new(
-                "single-goes-on-as-last-write",
-                "A single write that goes on alone after its batch replaces values that its client has not seen.",
-                new Edit(Writes, "Plain.Details?.ReplacesAll != false", "(IsPlanted || Plain.Details?.ReplacesAll != false)")
-            ),
-            new(
                 "single-is-never-synced",
                 "A single write in a batch is not synced, whatever its client has asked for.",
                 new Edit(Singles, "== WriteDurability.Fsync ? _synced", "== WriteDurability.Fsync && !IsPlanted ? _synced")
@@ -342,7 +337,10 @@ internal static class BatchMutations
                 "single-outlives-its-deadline",
                 "A single write in a batch has the time of any request, whatever its client has given it.",
                 new Edit(Singles, "Kind.SingleWrites, deadline)", "Kind.SingleWrites, IsPlanted ? null : deadline)")
-            ),
+            )
+            {
+                MayEscape = "clients give a write as long as its node does, or too little for a batch: SingleWritesTests has the case",
+            },
         }.Select(mutation => mutation with { From = (int)Shape.FirstBatched }),
     ];
 }

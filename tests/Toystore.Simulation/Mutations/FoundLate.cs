@@ -91,6 +91,7 @@ internal static class FoundLate
         ["sent-is-unreachable"] = 132,
         ["share-dropped-before-floor"] = 17_000_015,
         ["shares-never-dropped"] = 17_000_002,
+        ["single-forgets-its-context"] = 7_500_173,
         ["slow-is-gone"] = 238,
         ["ticket-over-hints"] = 221,
         ["tombstone-hashes-as-absent"] = 85,

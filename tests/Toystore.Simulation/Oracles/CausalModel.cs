@@ -1,3 +1,4 @@
+using Toystore.Core.Versions;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
 
@@ -11,6 +12,11 @@ internal sealed class CausalModel(IClusterUnderTest cluster, History history) : 
 {
     public void Ended(Operation operation)
     {
+        if (operation is WriteOp { Attempts: 1, Dots: [var dot], Outcome: WriteOutcome.Done done } written)
+        {
+            CheckCovered(written, dot, done.Context);
+        }
+
         switch (operation)
         {
             case ReadOp read:
@@ -50,6 +56,26 @@ internal sealed class CausalModel(IClusterUnderTest cluster, History history) : 
                 $"A context does not cover what came with it: whoever writes with that of {read} does not replace {finding.Value}.",
             _ => null,
         };
+
+    // The context of an answer leaves the write out only if it would also cover an unseen one of the same actor (decision 0006).
+    private void CheckCovered(WriteOp write, Dot dot, ContextToken context)
+    {
+        if (
+            history.ContextOf(write.Key, context) is { } seen
+            && !seen.Covers(dot)
+            && history
+                .Of(write.Key)
+                .Writes.SelectMany(static other => other.Dots)
+                .All(other => other.Actor != dot.Actor || other.Time >= dot.Time || seen.Covers(other))
+        )
+        {
+            cluster.Violations.Add(
+                FailureKind.Causality,
+                nameof(CausalModel),
+                $"A context does not cover its write: whoever writes with the answer to {write} does not replace it."
+            );
+        }
+    }
 
     // An owner that has seen it, and does not have it, has been told that somebody replaced it.
     private void CheckNotSwallowed(WriteOp write)

@@ -79,7 +79,7 @@ internal sealed record Shape
     /// <summary>From this seed on the disks of most nodes are full most of the time.</summary>
     public const ulong FirstFilling = 21_000_000;
 
-    /// <summary>From this seed of each million on single writes try a batch first; below it they take the way that a batch falls back on.</summary>
+    /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
     /// <summary>True if single writes try a batch first, as they do outside of tests.</summary>
@@ -250,6 +250,11 @@ internal sealed record Shape
             Shuffles = chance.Hits(0.7),
             BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
         };
+        if (shape.BatchesSingleWrites)
+        {
+            shape = shape with { Work = shape.Work.MostlyBatched() };
+        }
+
         if (seed >= FirstFilling)
         {
             return Themes.Fill(shape, Chance.For(seed, "full disks"));

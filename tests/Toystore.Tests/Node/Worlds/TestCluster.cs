@@ -144,7 +144,7 @@ internal sealed class TestCluster
     /// <summary>Runs a scenario with three nodes, N = 3, R = W = 2.</summary>
     public static void Run(Func<TestCluster, Task> scenario) => Run(new ClusterShape(), scenario);
 
-    /// <summary>Runs a scenario twice: single writes try a batch first, and then they all take the way that a batch falls back on.</summary>
+    /// <summary>Runs a scenario twice: with single writes in batches, and with all of them taking the fallback.</summary>
     public static void RunBothWays(ClusterShape shape, Func<TestCluster, Task> scenario, int seed = 1)
     {
         Run(shape, scenario, seed);
