@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Promise 2: concurrent writes are never silently dropped, and what was replaced stays so. Compares reads with the causal model
-/// (<see cref="Expectations"/>).
+/// (<see cref="Expectations"/>), and checks that the context in the answer to a write covers that write.
 /// </summary>
 internal sealed class CausalModel(IClusterUnderTest cluster, History history) : IOracle
 {
