@@ -8,9 +8,9 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// HINCRBY, and a transaction that watches its key, give no number twice, and a counter is never less than what was acknowledged, nor more
-/// than what may have happened. The exception is that of conditional writes: two owners may each build on the same number, if the first of
-/// them had not acknowledged when the second began, or a disk has lost its write. Then the last write decides, and from there on only the
-/// upper bound is demanded.
+/// than what may have happened. The exception is that of conditional writes: two actors (two owners, or one before and after a restart) may
+/// each build on the same number, if the first of them had not acknowledged when the second began, or a disk has lost its write. Then the
+/// last write decides, and from there on only the upper bound is demanded.
 /// </summary>
 internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory commands, ItemExpectations expectations) : IOracle
 {
@@ -70,7 +70,7 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
         }
 
         var began = increments.Find(increment => increment.MayHaveWritten(second))?.Begin ?? 0;
-        return first.Dot.Actor.Node != second.Dot.Actor.Node
+        return first.Dot.Actor != second.Dot.Actor
             && !increments.Exists(increment =>
                 increment.Told == Told.Done
                 && increment.End < began

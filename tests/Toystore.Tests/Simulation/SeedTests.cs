@@ -286,6 +286,10 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_209_315, [30]));
 
     [Fact]
+    public void An_increment_with_an_unknown_outcome_may_outdo_those_after_a_restart_of_its_owner() =>
+        Assert.Null(Replay.Failure(15_506_788, [1, 3, 4, 5, 6, 7, 8, 9, 10, 12]));
+
+    [Fact]
     public void A_floor_whose_record_has_rotted_may_be_gone_after_a_restart() => Assert.Null(Replay.Failure(15_200_115));
 
     [Fact]
