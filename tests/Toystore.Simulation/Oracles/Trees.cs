@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Simulation.Histories;
@@ -62,9 +63,9 @@ internal sealed class Trees(IClusterUnderTest cluster, History history) : IOracl
             {
                 roots[record.Key.Slot.Index] ^= VersionsHash.Of(StoreOrder.HashOf(record.Key.Key), held.Container).Value;
             }
-            else if (history.Ledger.OwnersOf(record.Key.Key).Count() == 1)
+            else if (IsNotReadAtTheEnd(record.Key.Key))
             {
-                notLookedAt.Add(record.Key.Slot.Index); // an only copy is not read at the end, and may have rotten without anybody noticing
+                notLookedAt.Add(record.Key.Slot.Index); // it may have rotted without anybody noticing
             }
         }
 
@@ -82,6 +83,10 @@ internal sealed class Trees(IClusterUnderTest cluster, History history) : IOracl
             }
         }
     }
+
+    // Convergence skips a key with a damaged record if that is the only copy, or if W = 1.
+    private bool IsNotReadAtTheEnd(Key damaged) =>
+        history.Ledger.OwnersOf(damaged).Count() == 1 || history.Keys.Any(key => key.Key == damaged && key.Quorums.Writes == 1);
 
     private string? Difference()
     {

@@ -290,6 +290,9 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(15_506_788, [1, 3, 4, 5, 6, 7, 8, 9, 10, 12]));
 
     [Fact]
+    public void A_tree_may_still_count_a_rotted_record_that_nobody_has_read() => Assert.Null(Replay.Failure(509_379, [3]));
+
+    [Fact]
     public void A_floor_whose_record_has_rotted_may_be_gone_after_a_restart() => Assert.Null(Replay.Failure(15_200_115));
 
     [Fact]
