@@ -329,6 +329,14 @@ internal static class BatchMutations
                 )
             ),
             new(
+                "single-goes-on-as-last-write",
+                "A single write that goes on alone after its batch replaces values that its client has not seen.",
+                new Edit(Writes, "Plain.Details?.ReplacesAll != false", "(IsPlanted || Plain.Details?.ReplacesAll != false)")
+            )
+            {
+                MayEscape = "no seed or test is known that shows it: a batch takes a write only if its coordinator holds no unseen value",
+            },
+            new(
                 "single-is-never-synced",
                 "A single write in a batch is not synced, whatever its client has asked for.",
                 new Edit(Singles, "== WriteDurability.Fsync ? _synced", "== WriteDurability.Fsync && !IsPlanted ? _synced")
