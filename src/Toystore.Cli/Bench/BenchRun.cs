@@ -70,12 +70,16 @@ internal sealed class BenchRun(BenchOptions options, Func<CancellationToken, Val
     {
         Array.ForEach(workers, worker => worker.Begin());
         var schedule = options.Rate is { } rate ? new OpenLoop(rate, length) : null;
-        var start = time.GetTimestamp();
+        var start = 0L;
+
+        // The time begins when all threads run: requests that fell due while they start would count as slow answers.
+        using var ready = new Barrier(workers.Length, _ => start = time.GetTimestamp());
         await ThreadsAsync(
             phase,
             workers,
             number =>
             {
+                ready.SignalAndWait(cancellationToken);
                 if (schedule is null)
                 {
                     workers[number].RunClosed(length);

@@ -45,10 +45,10 @@ internal sealed class BenchWorker : IDisposable
     }
 
     /// <summary>The measurements since the last <see cref="Begin"/>.</summary>
-    public Measures Measures { get; private set; } = new();
+    public Measures Measures { get; } = new();
 
     /// <summary>Starts new measurements from zero.</summary>
-    public void Begin() => Measures = new Measures();
+    public void Begin() => Measures.Clear();
 
     /// <summary>
     /// Writes every key that belongs to this connection, with up to five tries each. Returns the first error that remained, or null.

@@ -65,6 +65,16 @@ internal sealed class Measures
         Volatile.Write(ref _failed, _failed + 1);
     }
 
+    /// <summary>Forgets all measurements. New histograms would cost page faults and a garbage collection while they are filled.</summary>
+    public void Clear()
+    {
+        Reads.Reset();
+        Writes.Reset();
+        Lateness.Reset();
+        Errors.Clear();
+        (Retries, Misses, NeverBegun, _ended, _failed) = (0, 0, 0, 0, 0);
+    }
+
     /// <summary>Adds the measurements of another connection.</summary>
     public void Add(Measures other)
     {
