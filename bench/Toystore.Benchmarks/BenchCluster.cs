@@ -45,6 +45,9 @@ internal sealed class BenchCluster : IAsyncDisposable
         );
     }
 
+    /// <summary>The path of the executable that the nodes run.</summary>
+    public string Executable { get; init; } = Toystore;
+
     /// <summary>How many nodes there have been.</summary>
     public int Count => _nodes.Count;
 
@@ -99,7 +102,7 @@ internal sealed class BenchCluster : IAsyncDisposable
                 ];
         _nodes[node - 1] = Begin([
             "exec",
-            Toystore,
+            Executable,
             "serve",
             .. cluster,
             "--id",

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Toystore.Cli;
+using Toystore.Cli.Bench;
 
 namespace Toystore.Benchmarks;
 
@@ -47,7 +49,7 @@ internal static class RedisComparison
 
             if (setting.Nodes > 1)
             {
-                await output.WriteLineAsync(await LatencyAsync(rounds, cluster));
+                await CompareLatenciesAsync(output, rounds, contenders);
             }
         }
 
@@ -60,21 +62,58 @@ internal static class RedisComparison
             .EnumerateArray()
             .Sum(static member => member.GetProperty("node").GetProperty("allocatedBytes").GetInt64());
 
-    // An open loop, which counts the time that a request has to wait before it is sent as well.
-    private static async Task<string> LatencyAsync(int rounds, BenchCluster cluster)
+    // An open loop, which counts the time that a request has to wait before it is sent as well. The rivals get the same rate: their
+    // percentiles show how much of the delay is the machine's.
+    private static async Task CompareLatenciesAsync(TextWriter output, int rounds, Contender[] contenders)
     {
-        string[] words = ["--redis", "--connections", "50", "--duration", "4s", "--warmup", "3s"]; // the load compiles its own code
-        var found = new List<(double Rate, double Reads, double Writes)>();
-        for (var round = 0; round < rounds; round++)
+        var found = Array.ConvertAll(contenders, static _ => new List<BenchReport>());
+        for (var round = -1; round < rounds; round++) // the first one compiles their code
         {
-            var rate = (await cluster.BenchAsync([1], words)).GetProperty("operationsPerSecond").GetDouble() / 2;
-            var report = await cluster.BenchAsync([1], [.. words, "--rate", BenchCluster.Text(rate)]);
-            found.Add((rate, BenchCluster.Milliseconds(report, "reads", "p99"), BenchCluster.Milliseconds(report, "writes", "p99")));
+            var rate = (await BenchAsync(contenders[0], rate: null)).OperationsPerSecond / 2;
+            foreach (var (contender, reports) in contenders.Zip(found))
+            {
+                var report = await BenchAsync(contender, rate);
+                reports.AddRange(round < 0 ? [] : [report]);
+            }
         }
 
+        foreach (var (contender, reports) in contenders.Zip(found))
+        {
+            var rate = BenchCluster.Median(reports.Select(static report => report.Rate!.Value));
+            var (reads, writes) = (reports.ConvertAll(static report => report.Reads!), reports.ConvertAll(static report => report.Writes!));
+            await output.WriteLineAsync(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"  {contender.Name} at half of Toystore's highest rate, {rate:N0}/s: GET {Describe(reads)}; SET {Describe(writes)}"
+                )
+            );
+        }
+    }
+
+    private static async Task<BenchReport> BenchAsync(Contender contender, double? rate)
+    {
+        var options = new BenchOptions
+        {
+            Nodes = [new NodeAddress("127.0.0.1", contender.Port)],
+            Redis = true,
+            Connections = 50,
+            Rate = rate,
+            Warmup = TimeSpan.FromSeconds(1),
+            Duration = TimeSpan.FromSeconds(4),
+        };
+        var (report, problem) = await new BenchRun(options, static _ => default, TimeProvider.System).RunAsync(static _ => { }, default);
+        return report is { Failed: 0 } ? report : throw new InvalidOperationException($"Requests to {contender.Name} failed. {problem}");
+    }
+
+    private static string Describe(List<Latencies> rounds)
+    {
+        var (middle, tails) = (
+            BenchCluster.Median(rounds.Select(static one => one.P50 / 1000)),
+            rounds.ConvertAll(static one => one.P99 / 1000)
+        );
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"  99th percentile at half the highest rate, {BenchCluster.Median(found.Select(static one => one.Rate)):N0}/s: GET {BenchCluster.Median(found.Select(static one => one.Reads)):0.0} ms, SET {BenchCluster.Median(found.Select(static one => one.Writes)):0.0} ms"
+            $"p50 {middle:0.00} ms, p99 {BenchCluster.Median(tails):0.0} ms ({tails.Min():0.0}-{tails.Max():0.0})"
         );
     }
 
