@@ -29,6 +29,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     public const int RecordBytesMax = 4 << 10;
 
     private const int PrefetchedAtOnce = 32;
+    private const int PrefetchedSlots = 8;
     private const int RemovedPart = 32; // of the memory, from which on removed entries are freed before others are evicted
     private const int TurnsMax = 64; // records that one eviction passes over
 
@@ -43,6 +44,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private long _bytes;
     private long _unsavedBytes;
     private long _removedBytes;
+    private int _prefetchedFrom = -1; // the first of the slots whose unsaved records were prefetched last
     private bool _isPaused;
     private bool _hasEras; // false until a slot is outdated, so that a read need not look at the state of its slot
 
@@ -243,8 +245,8 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
     /// <summary>
     /// Shows a visitor the unsaved records of the next slots, until it has seen <paramref name="enough"/> of them; each slot whole, unless
-    /// it <paramref name="mayCut"/> one. Returns the slot to go on with. <see cref="EndSaving"/> has to follow, before any saved change is
-    /// written here.
+    /// it <paramref name="mayCut"/> one that has more alone. Returns the slot to go on with. <see cref="EndSaving"/> has to follow, before
+    /// any saved change is written here.
     /// </summary>
     public int BeginSaving(int slot, int last, int enough, bool mayCut, RecordVisitor visitor)
     {
@@ -252,21 +254,24 @@ internal sealed unsafe class RecordTable(long bytesMax)
         {
             for (; slot <= last && _saving.Count < enough; slot++)
             {
-                while (!_unsaved[slot].IsEmpty)
+                if (slot % PrefetchedSlots == 0 && slot != _prefetchedFrom)
                 {
-                    if (mayCut && _saving.Count == enough)
-                    {
-                        return slot;
-                    }
+                    UnsavedList.Prefetch(_unsaved.AsSpan(_prefetchedFrom = slot, Math.Min(PrefetchedSlots, last + 1 - slot)));
+                }
 
+                var before = _saving.Count;
+                while (!_unsaved[slot].IsEmpty && !(mayCut && _saving.Count - before == enough))
+                {
                     var entry = _unsaved[slot].Take();
                     entry->IsListed = false;
                     entry->IsBeingSaved = true;
                     _saving.Add((nint)entry);
-                    if (!entry->IsRemoved)
-                    {
-                        visitor(new StorePlace(StoreArea.Data, new Slot((ushort)slot)), entry->Key, entry->Record);
-                    }
+                }
+
+                ShowInOrder(CollectionsMarshal.AsSpan(_saving)[before..], visitor);
+                if (!_unsaved[slot].IsEmpty)
+                {
+                    break;
                 }
             }
 
@@ -291,6 +296,26 @@ internal sealed unsafe class RecordTable(long bytesMax)
             }
 
             _saving.Clear();
+        }
+    }
+
+    // The write buffer of the database is a skip list, which needs no search for a key that follows the last one.
+    [SkipLocalsInit]
+    private static void ShowInOrder(Span<nint> entries, RecordVisitor visitor)
+    {
+        var hashes = entries.Length <= 128 ? stackalloc ulong[entries.Length] : new ulong[entries.Length];
+        for (var index = 0; index < entries.Length; index++)
+        {
+            hashes[index] = StoreOrder.HashOf(((RecordEntry*)entries[index])->Key).Value;
+        }
+
+        hashes.Sort(entries);
+        foreach (RecordEntry* entry in entries)
+        {
+            if (!entry->IsRemoved)
+            {
+                visitor(new StorePlace(StoreArea.Data, new Slot(entry->Slot)), entry->Key, entry->Record);
+            }
         }
     }
 

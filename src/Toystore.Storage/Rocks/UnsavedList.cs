@@ -8,6 +8,7 @@ internal unsafe struct UnsavedList
 {
     private const int Few = 1024;
     private const int PartBits = 10;
+    private const int PrefetchedMax = 128; // of each list
 
     private nint _first; // of those that came while they were few
     private nint[]? _parts; // the first of the others, for each range of hashes; null while there are none
@@ -16,6 +17,28 @@ internal unsafe struct UnsavedList
 
     /// <summary>True if there is no entry.</summary>
     public readonly bool IsEmpty => _count == 0;
+
+    /// <summary>
+    /// Fetches the first entries of a few lists into the processor's cache. Each entry names the next, so only the waits for different
+    /// lists can overlap.
+    /// </summary>
+    public static void Prefetch(ReadOnlySpan<UnsavedList> lists)
+    {
+        Span<nint> next = stackalloc nint[lists.Length];
+        for (var index = 0; index < lists.Length; index++)
+        {
+            next[index] = lists[index]._first;
+        }
+
+        for (var step = 0; step < PrefetchedMax && next.ContainsAnyExcept(0); step++)
+        {
+            foreach (ref var entry in next)
+            {
+                entry = entry == 0 ? 0 : (nint)((RecordEntry*)entry)->NextUnsaved;
+                RecordEntry.Prefetch((RecordEntry*)entry);
+            }
+        }
+    }
 
     /// <summary>Adds an entry that is in no list.</summary>
     public void Add(RecordEntry* entry)
