@@ -15,6 +15,7 @@ internal sealed class Hedging(TimeProvider time)
     private const double TokensMax = 10;
     private const double MicrosecondsMin = 1000;
     private const double MicrosecondsMax = 500_000;
+    private static readonly TimeSpan PatienceMin = TimeSpan.FromMilliseconds(20);
 
     // Guards both fields.
     private readonly Lock _lock = new();
@@ -33,8 +34,11 @@ internal sealed class Hedging(TimeProvider time)
         }
     }
 
-    /// <summary>The time for which a batch waits for its answers. Then its requests go on one by one.</summary>
-    public TimeSpan PatienceOfBatch => Delay * 4;
+    /// <summary>
+    /// The time for which a batch waits for its answers. Then its requests go on one by one, at several times the cost. So it outlasts a
+    /// garbage collection at either node, after which both have to catch up.
+    /// </summary>
+    public TimeSpan PatienceOfBatch => new(Math.Max(4 * Delay.Ticks, PatienceMin.Ticks));
 
     /// <summary>Returns the time at which a request with this deadline asks one more owner; the deadline at the latest.</summary>
     public Deadline Moment(Deadline deadline) =>
