@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 
 namespace Toystore.Storage;
 
@@ -57,7 +58,7 @@ internal static class RecordFrame
     private static ulong Checksum(in StorePlace place, ReadOnlySpan<byte> key, byte kind, byte flags, ReadOnlySpan<byte> payload)
     {
         // The place is hashed in two steps, prefix and key, so that a long key is not copied.
-        Span<byte> prefix = stackalloc byte[StoreKeyBytes.PrefixLengthMax];
+        var prefix = default(InlineArray16<byte>); // a method with stackalloc is never inlined, and copies its arguments
         var length = StoreKeyBytes.WritePrefix(place, place.Slot.Index, prefix);
         var named = XxHash3.HashToUInt64(key, (long)XxHash3.HashToUInt64(prefix[..length], kind | (flags << 8)));
         return XxHash3.HashToUInt64(payload, (long)named);

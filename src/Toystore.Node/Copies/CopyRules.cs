@@ -24,6 +24,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     /// <summary>Merges a container that has arrived into a copy, or refuses it.</summary>
     public LocalWrite Merge(StoreKey place, Container held, Container incoming, in Arrival arrival)
     {
+        mint.Observe(incoming);
         if (Admit(place, held, incoming, incoming.Level, arrival) is var refusal and not CopyRefusal.None)
         {
             return Refused(refusal);
@@ -36,10 +37,12 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     /// Merges a new write that has arrived into a plain copy, as <see cref="Merge"/> would. Returns false if it is refused, or does not
     /// simply replace the copy's version.
     /// </summary>
-    public bool TryMerge(in StoreKey place, ref PlainContainer held, in PlainContainer incoming, ClusterSnapshot begun)
+    public bool TryMerge(in StoreKey place, ref PlainContainer held, in PlainContainer incoming, ClusterSnapshot begun, UnixTime now)
     {
         var arrival = new Arrival(IsForeign: true, incoming.Dot, Stamp: 0) { Since = SinceUnder(begun, place) };
-        return Admit(place, held.View, incoming.View, ClusterLevel.First, arrival) == CopyRefusal.None && held.TryMerge(incoming);
+        var theirs = incoming.View;
+        mint.Observe(theirs, now);
+        return Admit(place, held.View, theirs, ClusterLevel.First, arrival) == CopyRefusal.None && held.TryMerge(incoming);
     }
 
     /// <summary>
@@ -106,7 +109,6 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     // The rules for every container that arrives.
     private CopyRefusal Admit(in StoreKey place, in VersionView held, in VersionView incoming, int level, in Arrival arrival)
     {
-        mint.Observe(incoming);
         if (Cluster?.Takes(level) == false || !IsCurrent(place, arrival.Since))
         {
             return CopyRefusal.Overtaken;

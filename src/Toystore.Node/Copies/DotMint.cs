@@ -67,15 +67,18 @@ internal sealed class DotMint
     /// </summary>
     public Dot MintAbove(in VersionView seen, UnixTime now)
     {
-        Observe(seen);
+        Observe(seen, now);
         lock (_lock)
         {
             return _clock.Mint(now);
         }
     }
 
-    /// <summary>Advances the clock past the dots that others have seen. A dot too far ahead is ignored, and logged.</summary>
-    public void Observe(in VersionView seen)
+    /// <summary>
+    /// Advances the clock past the dots that others have seen. A dot too far ahead is ignored, and logged. <paramref name="now"/>: as for
+    /// <see cref="MintAbove"/>; null to read the wall clock.
+    /// </summary>
+    public void Observe(in VersionView seen, UnixTime? now = null)
     {
         if (seen.Listed <= _clock.Last)
         {
@@ -85,7 +88,7 @@ internal sealed class DotMint
         lock (_lock)
         {
             _clock.Raise(seen.Floor);
-            if (_clock.TryObserve(seen.Entries, Now) || _time.GetElapsedTime(_complainedAt) < BetweenComplaints)
+            if (_clock.TryObserve(seen.Entries, now ?? Now) || _time.GetElapsedTime(_complainedAt) < BetweenComplaints)
             {
                 return;
             }

@@ -111,7 +111,7 @@ internal sealed partial class Replica
             {
                 return hasJoined =
                     TryRead(place, incoming.ValueLength)
-                    && replica.Rules.TryMerge(place, ref _copy, incoming, _begun!)
+                    && replica.Rules.TryMerge(place, ref _copy, incoming, _begun!, _now)
                     && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], isNew: false);
             }
             finally

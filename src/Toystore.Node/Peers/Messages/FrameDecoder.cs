@@ -143,7 +143,9 @@ internal static class FrameDecoder
     {
         if (row.KeepsBytes)
         {
-            return Read(row, new ByteReader(payload.ToArray().AsMemory()));
+            var kept = GC.AllocateUninitializedArray<byte>((int)payload.Length);
+            payload.CopyTo(kept);
+            return Read(row, new ByteReader(kept.AsMemory()));
         }
 
         if (payload.IsSingleSegment)
