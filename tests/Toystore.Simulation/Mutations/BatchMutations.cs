@@ -334,7 +334,7 @@ internal static class BatchMutations
                 new Edit(Writes, "Plain.Details?.ReplacesAll != false", "(IsPlanted || Plain.Details?.ReplacesAll != false)")
             )
             {
-                MayEscape = "no seed or test is known that shows it: a batch takes a write only if its coordinator holds no unseen value",
+                MayEscape = "another value has to arrive between two mints of a write: ReplaceTests has the case",
             },
             new(
                 "single-is-never-synced",

@@ -282,11 +282,13 @@ public sealed class ReplaceTests
         });
 
     // The clock of its coordinator is behind the marks of the others, who take only the second try.
-    [Fact]
-    public void A_write_that_is_minted_again_replaces_nothing_that_has_come_since_its_first_try() =>
+    [Theory]
+    [InlineData("new:k")]
+    [InlineData("with-siblings")]
+    public void A_write_that_is_minted_again_replaces_nothing_that_has_come_since_its_first_try(string key) =>
         TestCluster.RunBothWays(async cluster =>
         {
-            var empty = TestCluster.ContextOf(await cluster[0].GetAsync(Key));
+            var empty = TestCluster.ContextOf(await cluster[0].GetAsync(key));
             var mark = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
             foreach (var other in (int[])[1, 2])
             {
@@ -303,12 +305,12 @@ public sealed class ReplaceTests
                 };
             }
 
-            var writing = cluster[0].PutAsync(Key, TestCluster.Value("mine"));
+            var writing = cluster[0].PutAsync(key, TestCluster.Value("mine"));
             await cluster.PassAsync(50);
-            await cluster.PutAsync(1, Key, "yours", empty);
+            await cluster.PutAsync(1, key, "yours", empty);
             cluster.Heal();
             Assert.IsType<WriteOutcome.Done>(await writing);
-            var found = Assert.IsType<ReadOutcome.Found>(await cluster[2].GetAsync(Key, new ReadOptions { R = 3 }));
+            var found = Assert.IsType<ReadOutcome.Found>(await cluster[2].GetAsync(key, new ReadOptions { R = 3 }));
             Assert.Equal(["mine", "yours"], found.Values.Select(value => System.Text.Encoding.UTF8.GetString(value.Bytes.Span)).Order());
         });
 
