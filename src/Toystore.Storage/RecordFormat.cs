@@ -11,6 +11,12 @@ namespace Toystore.Storage;
 /// </summary>
 public static class RecordFormat
 {
+    /// <summary>
+    /// The largest length of a small record, in bytes. Such records are kept at hand in memory, and are read and written in batches. One
+    /// with a head and a body (<see cref="LargeRecord"/>) is always longer.
+    /// </summary>
+    internal const int SmallBytesMax = LargeRecord.ValueBytesMin;
+
     private const byte Kind = 0xC1;
 
     /// <summary>Returns the record of a container. Allocates its array and nothing else.</summary>

@@ -26,7 +26,7 @@ namespace Toystore.Storage.Rocks;
 internal sealed unsafe class RecordTable(long bytesMax)
 {
     /// <summary>The largest length of a key and its record together.</summary>
-    public const int RecordBytesMax = 4 << 10;
+    public const int RecordBytesMax = RecordFormat.SmallBytesMax;
 
     private const int PrefetchedAtOnce = 32;
     private const int PrefetchedSlots = 8;
@@ -246,26 +246,27 @@ internal sealed unsafe class RecordTable(long bytesMax)
     /// <summary>
     /// Shows a visitor the unsaved records of the next slots, until it has seen <paramref name="enough"/> of them; each slot whole, unless
     /// it <paramref name="mayCut"/> one that has more alone. Returns the slot to go on with. <see cref="EndSaving"/> has to follow, before
-    /// any saved change is written here.
+    /// any saved change is written here. A record counts once more for each KiB that it has.
     /// </summary>
     public int BeginSaving(int slot, int last, int enough, bool mayCut, RecordVisitor visitor)
     {
         lock (_lock)
         {
-            for (; slot <= last && _saving.Count < enough; slot++)
+            for (var seen = 0; slot <= last && seen < enough; slot++)
             {
                 if (slot % PrefetchedSlots == 0 && slot != _prefetchedFrom)
                 {
                     UnsavedList.Prefetch(_unsaved.AsSpan(_prefetchedFrom = slot, Math.Min(PrefetchedSlots, last + 1 - slot)));
                 }
 
-                var before = _saving.Count;
-                while (!_unsaved[slot].IsEmpty && !(mayCut && _saving.Count - before == enough))
+                var (before, cut) = (_saving.Count, mayCut ? seen + enough : int.MaxValue);
+                while (!_unsaved[slot].IsEmpty && seen < cut)
                 {
                     var entry = _unsaved[slot].Take();
                     entry->IsListed = false;
                     entry->IsBeingSaved = true;
                     _saving.Add((nint)entry);
+                    seen += 1 + (entry->Length >> 10);
                 }
 
                 ShowInOrder(CollectionsMarshal.AsSpan(_saving)[before..], visitor);
@@ -328,7 +329,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved)
     {
         var entry = _index.Find(name);
-        if (entry is null || entry->Room < record.Length || (isSaved && entry->IsUnsaved))
+        if (entry is null || !Fits(entry, record.Length) || (isSaved && entry->IsUnsaved))
         {
             Remove(entry);
             if (!TryMakeRoom(RecordEntry.CostOf(1, name.Key.Length + record.Length), isNeeded: !isSaved))
@@ -352,6 +353,10 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
     }
 
+    // An entry becomes unsaved with all its room. So that must be about what HasRoomForUnsaved has reckoned with.
+    private static bool Fits(RecordEntry* entry, int length) =>
+        entry->Room >= length && (entry->IsUnsaved || RecordEntry.CostOf(1, entry->Room) <= RecordEntry.CostOf(1, length) * 3 / 2);
+
     private void List(RecordEntry* entry)
     {
         if (!entry->IsListed)
@@ -373,7 +378,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
     }
 
-    // Room that is needed is always found, because unsaved records take half of the memory at most.
+    // Room that is needed is always found, because unsaved records take three quarters of the memory at most.
     private bool TryMakeRoom(long bytes, bool isNeeded)
     {
         for (var turns = 0; _bytes + bytes > bytesMax; turns++)

@@ -98,7 +98,7 @@ internal sealed unsafe partial class Shard
     public void Show(in StoreKey key, RecordVisitor visitor)
     {
         using var lease = Use();
-        Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
+        Span<byte> buffer = stackalloc byte[RecordTable.RecordBytesMax]; // for the record, or else for its key
         if (Records.TryRead(key, buffer, out var length, out _))
         {
             if (length > 0)

@@ -8,7 +8,7 @@ namespace Toystore.Tests.Storage;
 [UnsupportedOSPlatform("windows")]
 public sealed class DeferredWritesTests : IDisposable
 {
-    private const int Large = 5000;
+    private const int Large = RecordFormat.SmallBytesMax;
 
     private readonly TemporaryDirectory _temporary = new();
 
@@ -45,7 +45,7 @@ public sealed class DeferredWritesTests : IDisposable
                         expected.Remove(key);
                         break;
                     case var kind:
-                        await WriteAsync(store, expected[key] = ++number, kind < 30 ? Large : random.Next(4, 300), key);
+                        await WriteAsync(store, expected[key] = ++number, kind < 30 ? Large : random.Next(4, kind < 40 ? Large : 300), key);
                         break;
                 }
             }

@@ -58,6 +58,18 @@ public sealed class LargeRecordTests : IDisposable
     }
 
     [Fact]
+    public async Task A_record_that_grows_and_shrinks_across_the_limit_has_a_body_only_while_it_is_large()
+    {
+        await using var store = await OpenAsync();
+        foreach (var (index, more) in ((int[])[-500, 0, -500, -1, 1, -100, 0, -1]).Index())
+        {
+            await PutAsync(store, A, (ulong)index + 1, LargeRecord.ValueBytesMin + more);
+            Assert.True(RecordFormat.TryDecode(A, (await store.GetAsync(A, Cancel)).Bytes, out var read, out _));
+            Assert.Equal((LargeRecord.ValueBytesMin + more, more < 0 ? 0 : 1), (read.LastWrite!.Value.Length, await BodiesAsync(store)));
+        }
+    }
+
+    [Fact]
     public async Task A_store_that_was_not_raised_has_no_bodies()
     {
         await using var store = RocksDbStore.Open(

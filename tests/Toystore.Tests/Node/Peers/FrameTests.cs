@@ -154,6 +154,17 @@ public sealed class FrameTests
     [Fact]
     public void The_checksum_is_crc32c() => Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8)); // RFC 3720, B.4's polynomial; the check value of the catalogue of CRCs
 
+    [Fact]
+    public void The_checksum_of_any_length_is_that_of_its_bytes_one_by_one()
+    {
+        var (bytes, crc) = (new byte[3000], uint.MaxValue);
+        new Random(1).NextBytes(bytes);
+        for (var length = 0; length < bytes.Length; crc = System.Numerics.BitOperations.Crc32C(crc, bytes[length++]))
+        {
+            Assert.Equal(~crc, Crc32C.Of(bytes.AsSpan(0, length)));
+        }
+    }
+
     private static string? ProblemWithFlags(byte flags)
     {
         var frame = Digest.ToArray();

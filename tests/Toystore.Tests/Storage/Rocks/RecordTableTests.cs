@@ -37,7 +37,7 @@ public sealed class RecordTableTests : IDisposable
     public void What_was_read_before_a_write_is_not_added_after_it()
     {
         var before = Miss("k");
-        Write("k", new string('x', 5000));
+        Write("k", new string('x', RecordTable.RecordBytesMax));
         _table.Add(StoreKey.Data("k"), "old"u8, before);
         Assert.Null(Read("k"));
         _table.Add(StoreKey.Data("k"), "new"u8, Miss("k"));
@@ -113,7 +113,7 @@ public sealed class RecordTableTests : IDisposable
         }
 
         Write("removed", null);
-        Write("large", new string('x', 5000));
+        Write("large", new string('x', RecordTable.RecordBytesMax));
         _table.Drop(Slot.Of("dropped"));
         Assert.Empty(Save());
         Assert.Equal(("", null, ""), (Read("removed"), Read("large"), Read("dropped")));
@@ -123,7 +123,7 @@ public sealed class RecordTableTests : IDisposable
     public void Of_a_new_database_the_table_knows_what_is_absent_until_it_lacks_a_record_of_the_slot()
     {
         _table.BeginEmpty();
-        Write("{large}k", new string('x', 5000));
+        Write("{large}k", new string('x', RecordTable.RecordBytesMax));
         Write("{evicted}k", "one");
         Assert.Equal((null, null, "", ""), (Read("{large}k"), Read("{large}other"), Read("{evicted}other"), Read("{quiet}k")));
         for (var i = 0; i < 20_000; i++)
@@ -163,6 +163,42 @@ public sealed class RecordTableTests : IDisposable
         }
 
         Assert.Equal(pieces, found);
+    }
+
+    [Fact]
+    public void Records_are_saved_in_the_order_of_the_database()
+    {
+        var keys = Enumerable.Range(0, 2000).Select(static number => $"{{{number % 10}}}{number}").ToList();
+        keys.ForEach(key => Write(key, key, isSaved: false));
+        keys.Sort(static (left, right) => StoreOrder.Compare(left, right));
+        Assert.Equal(keys, Save());
+    }
+
+    [Fact]
+    public void Short_records_in_the_place_of_long_ones_leave_room_for_others()
+    {
+        var keys = Enumerable.Range(0, 300).Select(static number => $"k{number}").ToList();
+        keys.ForEach(key => Write(key, new string('x', 4000)));
+        keys.RemoveAll(key => Read(key) is null);
+        Assert.True(_table.HasRoomForUnsaved(keys.Count + 2, 10_000));
+        keys.ForEach(key => Write(key, "x", isSaved: false));
+        Assert.InRange(_table.UnsavedBytes, 1, Bytes / 2); // with nothing to evict, the next write would look for room for ever
+        Write("new", new string('y', 4000), isSaved: false);
+        Assert.All(keys, key => Assert.Equal("x", Read(key)));
+    }
+
+    [Fact]
+    public void A_piece_has_fewer_records_if_they_are_long()
+    {
+        for (var i = 0; i < 30; i++)
+        {
+            Write($"{{hot}}{i}", new string('x', 9 << 10), isSaved: false);
+        }
+
+        var saved = 0;
+        _table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, _, _) => saved++);
+        _table.EndSaving(areSaved: true);
+        Assert.Equal(10, saved);
     }
 
     [Fact]
@@ -238,7 +274,7 @@ public sealed class RecordTableTests : IDisposable
 
     private string? Read(string key)
     {
-        var into = new byte[200];
+        var into = new byte[RecordTable.RecordBytesMax];
         return _table.TryRead(StoreKey.Data(key), into, out var length, out _) ? Encoding.ASCII.GetString(into, 0, length) : null;
     }
 }
