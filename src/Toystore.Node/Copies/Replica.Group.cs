@@ -23,7 +23,7 @@ internal sealed partial class Replica
     internal sealed class Group(Replica replica, Durability durability)
     {
         /// <summary>The size of the largest value that can join, in bytes.</summary>
-        public const int ValueBytesMax = 4 * 1024;
+        public const int ValueBytesMax = RecordFormat.SmallBytesMax - 1024;
 
         private const int RecordsBytesMax = 64 * 1024;
 
@@ -32,7 +32,7 @@ internal sealed partial class Replica
         private readonly List<Part> _parts = [];
         private readonly Stack<StoreBatch> _spareBatches = [];
         private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
-        private readonly byte[] _peeked = new byte[ValueBytesMax + 512]; // the record that a write builds on, and then its content type
+        private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on, and then its content type
         private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
         private int _recordsBytes; // also of those that did not fit
         private ClusterSnapshot? _begun;

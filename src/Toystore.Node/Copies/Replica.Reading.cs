@@ -10,7 +10,7 @@ namespace Toystore.Node.Copies;
 /// <summary>Reads this node's copy of the keys.</summary>
 internal sealed partial class Replica
 {
-    private const int PeekBytesMax = 1024; // on the stack
+    private const int PeekBytesMax = RecordFormat.SmallBytesMax; // on the stack
 
     /// <summary>The keys whose records are known to be large.</summary>
     public LargeRecords Large { get; } = new();

@@ -9,7 +9,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Strict reads where two owners are a quorum, of records of up to 1 KiB that this node has in memory. Reads that begin together ask
+/// Strict reads where two owners are a quorum, of small records that this node has in memory. Reads that begin together ask
 /// another owner for their digests in one message. One whose digest differs or is late has no result, and is left to
 /// <see cref="QuorumReader"/>. Safe to call from any thread.
 /// </summary>

@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -46,11 +47,12 @@ internal sealed class RequestBatch(
     private readonly BatchedWrites _writes = new(parts, coordinator, durability ?? parts.Limits.Durability);
     private BatchCalls? _questions; // null if no other owner has to be asked first
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
-    private readonly List<(NodeId Node, bool IsUp)> _peers = []; // as they were when the batch began
+    private readonly List<(NodeId Node, bool IsUp, bool IsDown)> _peers = []; // as they were when the batch began
     private ClusterSnapshot? _cluster; // null before the first request
     private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
     private long _began;
     private UnixTime _now;
+    private long _forwardedBytes;
     private int _readsToSkip;
     private int _questionsBefore; // in the last batch
 
@@ -58,6 +60,9 @@ internal sealed class RequestBatch(
     /// True if the requests have been routed here, by this node or another: they are counted there, and are not sent on.
     /// </summary>
     public bool IsRouted { get; init; }
+
+    /// <summary>The length of the values to be written, in bytes.</summary>
+    public long Bytes => _writes.Bytes + _forwardedBytes;
 
     /// <summary>True if the batch belongs to the node with these parts, and can be used again.</summary>
     public bool IsOf(CoordinationParts others) => ReferenceEquals(parts, others);
@@ -128,7 +133,7 @@ internal sealed class RequestBatch(
             return Leave(false);
         }
 
-        if (!isOnlyCopy && !AreOthersUp(slot))
+        if (!isOnlyCopy && !AreEnoughUp(slot))
         {
             return Leave(false);
         }
@@ -241,7 +246,7 @@ internal sealed class RequestBatch(
         }
 
         _questionsBefore = _questions?.Count ?? 0;
-        (_cluster, _questions, _forwarded, AwaitsValues) = (null, null, null, false);
+        (_cluster, _questions, _forwarded, _forwardedBytes, AwaitsValues) = (null, null, null, 0, false);
         _reads.Clear();
         _places.Clear();
         _writes.Clear();
@@ -366,6 +371,7 @@ internal sealed class RequestBatch(
         }
 
         _forwarded ??= new BatchCalls(parts, _cluster);
+        _forwardedBytes += value.Bytes.Length;
         _places.Add(~_forwarded.Count);
         _forwarded.Add(owner, slot, new PeerRequest.CoordinateWrite(key, value, PeerRequest.CoordinateWrite.Plain));
         return true;
@@ -374,32 +380,41 @@ internal sealed class RequestBatch(
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
         BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
-    private bool AreOthersUp(Slot slot)
+    // True if W owners are up, and all others are known to be down. These miss the write at once, and it is kept for them.
+    private bool AreEnoughUp(Slot slot)
     {
+        var up = 0;
         foreach (var owner in _cluster!.Ring.AllOwners(slot))
         {
-            if (owner != _cluster.Self && !(_cluster.IsMember(owner) && IsUp(owner)))
+            var (isUp, isDown) =
+                owner == _cluster.Self ? (true, false)
+                : _cluster.IsMember(owner) ? StateOf(owner)
+                : default;
+            if (!isUp && !isDown)
             {
                 return false;
             }
+
+            up += isUp ? 1 : 0;
         }
 
-        return _cluster.PositionToRead(slot) >= 0;
+        return up >= _cluster.Ring.QuorumsOf(slot).Writes && _cluster.PositionToRead(slot) >= 0;
     }
 
-    private bool IsUp(NodeId node)
+    private (bool IsUp, bool IsDown) StateOf(NodeId node)
     {
-        foreach (var (known, wasUp) in _peers)
+        foreach (var (known, wasUp, wasDown) in _peers)
         {
             if (known == node)
             {
-                return wasUp;
+                return (wasUp, wasDown);
             }
         }
 
-        var isUp = BatchCalls.CanReach(parts.Peers.Health(node));
-        _peers.Add((node, isUp));
-        return isUp;
+        var health = parts.Peers.Health(node);
+        var (isUp, isDown) = (BatchCalls.CanReach(health), health.State == PeerState.Refusing);
+        _peers.Add((node, isUp, isDown));
+        return (isUp, isDown);
     }
 
     // A read. Question: the number of the one that has to confirm it, or NoQuestion.

@@ -21,6 +21,7 @@ namespace Toystore.Node.Requests;
 internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
 {
     private const int RequestsMax = 224;
+    private const int BytesMax = 256 << 10;
     private const int SparesMax = 64;
     private const int BusyMin = 8;
     private static readonly TimeSpan LingerMax = TimeSpan.FromMilliseconds(1);
@@ -47,7 +48,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     public Batch? Open(Kind kind, Deadline? within = null)
     {
         var lane = (_lanes ??= new Lanes())[kind];
-        while (lane.Open is { } open && (open.Count == RequestsMax || open.Owner != this || !open.TryShare(within)))
+        while (lane.Open is { } open && (open.IsFull || open.Owner != this || !open.TryShare(within)))
         {
             open.Close();
         }
@@ -124,6 +125,9 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
         /// <summary>The number of requests that have joined.</summary>
         public int Count { get; set; }
+
+        /// <summary>True if further requests need another batch.</summary>
+        public bool IsFull => Count == RequestsMax || requests.Bytes >= BytesMax;
 
         /// <summary>True if requests of the current thread may still join.</summary>
         public bool IsOpen => this == _lane.Open;

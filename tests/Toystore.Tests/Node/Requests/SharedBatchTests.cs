@@ -3,8 +3,10 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
@@ -76,11 +78,11 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void A_connection_forgets_that_another_node_was_down() =>
+    public void A_connection_forgets_that_another_node_was_suspect() =>
         TestCluster.Run(cluster =>
         {
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            cluster.Link(0, 1).Believed = PeerState.Refusing;
+            cluster.Link(0, 1).Believed = PeerState.Suspect;
             Assert.False(batch.TryWrite(Keys[0], "1"u8.ToArray()));
             cluster.Link(0, 1).Believed = PeerState.Up;
             Assert.True(batch.TryWrite(Keys[0], "1"u8.ToArray()));
@@ -243,13 +245,77 @@ public sealed class SharedBatchTests
         return new PeerRequest.StorePlain(key, bytes, Durability.Fsync);
     }
 
-    [Fact]
-    public void With_an_owner_that_is_away_each_key_is_written_by_itself() =>
-        TestCluster.Run(async cluster =>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void With_an_owner_that_is_down_writes_stay_in_batches_and_are_kept_for_it(int members) =>
+        TestCluster.Run(new ClusterShape(members), async cluster =>
         {
+            var key = cluster.KeyWhere(owners => owners.Contains(0) && owners.Contains(2), "lww:");
             await cluster.StopAsync(2);
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            Assert.False(batch.TryWrite(Keys[0], "1"u8.ToArray()));
+            Assert.True(batch.TryWrite(key, "1"u8.ToArray()));
+            await batch.EndAsync();
+            Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+            await cluster.PassAsync(100);
+            var keeper = Assert.Single(cluster.Nodes, node => node.IsUp && node.Engine.Hints.HasFor(cluster.Nodes[2].Id));
+            Assert.Equal(members == 3, cluster.OwnersOf(key).Contains(cluster.Nodes.IndexOf(keeper))); // a stand-in, where there is one
+        });
+
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 2)]
+    public void With_an_owner_that_is_needed_or_may_hang_each_key_is_written_by_itself(bool isDown, int w) =>
+        TestCluster.Run(new ClusterShape(W: w), cluster =>
+        {
+            cluster.Link(0, 2).Believed = isDown ? PeerState.Refusing : PeerState.Suspect;
+            var details = new WriteDetails(null, default, ReplacesAll: false); // so that no owner has to be asked first
+            Assert.False(cluster.Nodes[0].Engine.BatchAfter(null).TryWrite("k", "1"u8.ToArray(), details: details));
+            return Task.CompletedTask;
+        });
+
+    [Theory]
+    [InlineData("lww:k")]
+    [InlineData("new:k")]
+    public void The_largest_value_of_a_batch_is_replaced_and_read_in_batches(string key) =>
+        TestCluster.Run(async cluster =>
+        {
+            var (batch, value) = (cluster.Nodes[0].Engine.BatchAfter(null), new byte[RequestBatch.ValueBytesMax]);
+            for (var round = 0; round < 2; round++)
+            {
+                new Random(round).NextBytes(value);
+                Assert.True(batch.TryWrite(key, value));
+                await batch.EndAsync();
+                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+                batch.Clear();
+                await cluster.PassAsync(10);
+            }
+
+            var (reads, buffer) = (cluster.Nodes[1].Engine.BatchAfter(null), new byte[RecordFormat.SmallBytesMax]);
+            Assert.Equal(BatchRead.Found, reads.TryRead(key, buffer, out var found));
+            await reads.EndAsync();
+            Assert.True(reads.IsConfirmed(0));
+            Assert.Equal(value, buffer[found]);
+        });
+
+    [Theory]
+    [InlineData(12, true)]
+    [InlineData(40, false)]
+    public void A_batch_outlasts_a_short_pause_of_owners_that_usually_answer_at_once(int milliseconds, bool outlasts) =>
+        TestCluster.Run(async cluster =>
+        {
+            Link[] links = [cluster.Link(0, 1), cluster.Link(0, 2)];
+            Array.ForEach(links, static link => link.Delay = static () => TimeSpan.Zero);
+            for (var round = 0; round < 2000; round++)
+            {
+                await cluster.ReadAsync(0, Keys[0]);
+            }
+
+            Array.ForEach(links, static link => link.Hold());
+            var writing = WriteAsync(cluster, "1");
+            await cluster.PassAsync(milliseconds);
+            Array.ForEach(links, static link => link.Release());
+            Assert.All(await writing, outcome => Assert.Equal(outlasts, outcome is WriteOutcome.Done));
         });
 
     private static async Task<List<WriteOutcome?>> WriteAsync(TestCluster cluster, string value)

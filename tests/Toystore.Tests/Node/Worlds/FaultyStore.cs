@@ -181,7 +181,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         batch = CopiesBatches ? CopyOf(batch) : batch;
-        Asked.Add((batch, durability));
+        lock (Asked)
+        {
+            Asked.Add((batch, durability));
+        }
+
         WhenAsked?.Invoke(batch);
         lock (_heldWrites) // a test with real threads may release the writes meanwhile
         {
