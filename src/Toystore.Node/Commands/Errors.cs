@@ -69,7 +69,7 @@ internal static class Errors
 
     /// <summary>
     /// Returns the error for several writes: null if all were done, otherwise the first problem. The error also says if other writes were
-    /// done.
+    /// done, or may have been.
     /// </summary>
     public static Reply? OfSeveral(IReadOnlyList<Reply> replies) =>
         replies.FirstOrDefault(reply => reply is Reply.Error) switch
@@ -77,7 +77,9 @@ internal static class Errors
             Reply.Error(var problem) when replies.Any(reply => reply is not Reply.Error) => new Reply.Error(
                 $"UNKNOWN Some keys were written and some were not: {problem}"
             ),
-            var problem => problem,
+            var problem => replies.FirstOrDefault(static reply =>
+                reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal)
+            ) ?? problem,
         };
 
     /// <summary>Returns the error for an unknown command, with the beginning of its arguments.</summary>

@@ -4,32 +4,37 @@ using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Node.Commands;
 using Toystore.Node.Requests;
+using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The <c>GET</c>s and the <c>SET</c>s without a condition that a client has sent together, which the node carries out as one step
-/// (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
+/// The <c>GET</c>s, <c>MGET</c>s, <c>MSET</c>s and unconditional <c>SET</c>s that a client has sent together, which the node carries out as
+/// one step (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
 /// </summary>
-internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
+internal sealed partial class PlainRequests(CommandTable commands, TimeProvider time)
 {
     private const int CountMax = 128;
-    private const int BytesMax = 64 * 1024;
+    private const int BytesMax = 64 * 1024; // of requests and replies
+    private const int KeysMax = 256; // of one request
 
     private readonly Command _get = commands.Find("get"u8)!;
     private readonly Command _set = commands.Find("set"u8)!;
     private readonly Command _setEx = commands.Find("setex"u8)!;
     private readonly Command _pSetEx = commands.Find("psetex"u8)!;
+    private readonly Command _mGet = commands.Find("mget"u8)!;
+    private readonly Command _mSet = commands.Find("mset"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
+    private int _requestBytes;
     private int _awaitedBytes; // at most, of values that other nodes are asked for
 
-    /// <summary>The number of requests.</summary>
+    /// <summary>The number of keys in the requests.</summary>
     public int Count => _entries.Count;
 
     /// <summary>True if no more requests should be added before these have been carried out.</summary>
-    public bool IsFull => _entries.Count >= CountMax || _replies.WrittenCount + _awaitedBytes >= BytesMax;
+    public bool IsFull => _entries.Count >= CountMax || _requestBytes + ReplyBytes >= BytesMax;
 
     /// <summary>The timestamp at which the first request began.</summary>
     public long Began { get; private set; }
@@ -39,7 +44,7 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
 
     /// <summary>Returns the command of a request that could be added here; null for all others.</summary>
     public Command? CommandOf(RespRequest request) =>
-        request.Problem is not null
+        request.Problem is not null || request.Length > BytesMax
             ? null
             : request.Count switch
             {
@@ -48,6 +53,8 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
                 4 when request.Is(0, "SETEX"u8) => _setEx,
                 4 when request.Is(0, "PSETEX"u8) => _pSetEx,
                 5 when request.Is(0, "SET"u8) && Expiry.IsWord(request, 3) => _set,
+                > 1 and <= KeysMax + 1 when request.Is(0, "MGET"u8) => _mGet,
+                > 1 and <= (2 * KeysMax) + 1 when request.Count % 2 == 1 && request.Is(0, "MSET"u8) => _mSet,
                 _ => null,
             };
 
@@ -57,30 +64,13 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
     public bool TryAdd(DoorBatches batches, Command command, RespRequest request, RespSession session, SlowLog slow)
     {
         Began = _entries.Count == 0 ? slow.Now : Began;
-        if (!Key.TryCreate(request[1], out var key) || batches.Open(key, command.Writes) is not { } batch)
-        {
-            return false;
-        }
-
-        var at = _replies.WrittenCount;
-        if (!(command.Writes ? TryWrite(batch.Requests, key, request) : TryRead(batch.Requests, key, session.Version)))
-        {
-            if (batch.Count == 0)
-            {
-                batch.Close();
-            }
-
-            return false;
-        }
-
-        if (!Holds(batch))
-        {
-            batch.Hold();
-            _batches.Add(batch);
-        }
-
-        _entries.Add(new Entry(request, batch.Requests, batch.Count++, at, command));
-        return true;
+        var isAdded =
+            ReferenceEquals(command, _mGet) ? TryAddReads(batches, request, session.Version)
+            : ReferenceEquals(command, _mSet) ? TryAddWrites(batches, request)
+            : command.Writes ? TryAddWrite(batches, command, request)
+            : TryAddRead(batches, new Entry(request, command, 1, _replies.WrittenCount), session.Version);
+        _requestBytes += isAdded ? request.Length : 0;
+        return isAdded;
     }
 
     /// <summary>
@@ -132,23 +122,28 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
     {
         var took = slow.TookSince(began);
         var entries = CollectionsMarshal.AsSpan(_entries);
-        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx])
+        var left = entries.Length;
+        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _mSet])
         {
-            var calls = 0;
-            foreach (ref readonly var entry in entries)
+            var (keys, calls) = (0, 0);
+            foreach (ref readonly var entry in left > 0 ? entries : [])
             {
-                calls += ReferenceEquals(entry.Command, command) ? 1 : 0;
+                if (ReferenceEquals(entry.Command, command))
+                {
+                    (keys, calls) = (keys + 1, calls + (entry.IsFirst ? 1 : 0));
+                }
             }
 
             if (calls > 0)
             {
-                command.Calls.Add(new TimeSpan(took.Ticks * calls / entries.Length), calls);
+                command.Calls.Add(new TimeSpan(took.Ticks * keys / entries.Length), calls);
+                left -= keys;
             }
         }
 
         if (SlowLog.IsSlow(took))
         {
-            foreach (var entry in _entries)
+            foreach (var entry in _entries.Where(static entry => entry.IsFirst))
             {
                 slow.Observe(session, entry.Request, began);
             }
@@ -160,19 +155,44 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
     {
         foreach (var entry in _entries)
         {
-            entry.Request.Recycle();
+            if (entry.IsFirst)
+            {
+                entry.Request.Recycle();
+            }
         }
 
         _entries.Clear();
-        _awaitedBytes = 0;
+        _postponed.Clear();
+        (_requestBytes, _awaitedBytes) = (0, 0);
         _replies.ResetWrittenCount();
     }
 
-    private bool AreDone =>
-        _awaitedBytes == 0
-        && _entries.TrueForAll(static entry =>
-            entry.Writes ? entry.Batch.OutcomeOf(entry.Number) is WriteOutcome.Done : entry.Batch.IsConfirmed(entry.Number)
-        );
+    private bool AreDone => _awaitedBytes == 0 && _entries.TrueForAll(static entry => entry.IsDone);
+
+    private int ReplyBytes => _replies.WrittenCount + _awaitedBytes;
+
+    // Adds the entry of a key if its batch has taken it, and returns whether it has.
+    private bool Note(SharedBatches.Batch batch, in Entry entry, bool isTaken)
+    {
+        if (!isTaken)
+        {
+            if (batch.Count == 0)
+            {
+                batch.Close();
+            }
+
+            return false;
+        }
+
+        if (!Holds(batch))
+        {
+            batch.Hold();
+            _batches.Add(batch);
+        }
+
+        _entries.Add(entry with { Batch = batch.Requests, Number = batch.Count++ });
+        return true;
+    }
 
     private bool Holds(SharedBatches.Batch batch)
     {
@@ -187,11 +207,50 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
         return false;
     }
 
-    [SkipLocalsInit]
-    private bool TryRead(RequestBatch batch, Key key, int version)
+    // Adds all keys of an MGET, or none: the reads that have begun then end without being looked at.
+    private bool TryAddReads(DoorBatches batches, RespRequest request, int version)
     {
-        Span<byte> buffer = stackalloc byte[RequestBatch.ValueBytesMax];
-        var read = batch.TryRead(key, buffer, out var value);
+        var (entries, held, at, awaited) = (_entries.Count, _batches.Count, _replies.WrittenCount, _awaitedBytes);
+        ReplyWriter.WriteArrayHead(_replies, request.Count - 1);
+        var word = 1;
+        while (
+            word < request.Count
+            && ReplyBytes < 2 * BytesMax
+            && TryAddRead(batches, new Entry(request, _mGet, word, word == 1 ? at : _replies.WrittenCount), version)
+        )
+        {
+            word++;
+        }
+
+        if (word == request.Count)
+        {
+            return true;
+        }
+
+        foreach (var batch in _batches[held..])
+        {
+            _ = batch.EndAsync();
+            batch.Release();
+        }
+
+        CollectionsMarshal.SetCount(_batches, held);
+        CollectionsMarshal.SetCount(_entries, entries);
+        _replies.ResetWrittenCount();
+        _replies.Advance(at);
+        _awaitedBytes = awaited;
+        return false;
+    }
+
+    [SkipLocalsInit]
+    private bool TryAddRead(DoorBatches batches, in Entry entry, int version)
+    {
+        if (!Key.TryCreate(entry.Request[entry.Word], out var key) || batches.Open(key, writes: false) is not { } batch)
+        {
+            return false;
+        }
+
+        Span<byte> buffer = stackalloc byte[RecordFormat.SmallBytesMax];
+        var read = batch.Requests.TryRead(key, buffer, out var value);
         if (read == BatchRead.Awaited)
         {
             _awaitedBytes += RequestBatch.SentValueBytesMax; // ReplaceAsync writes it
@@ -201,7 +260,7 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
             WriteValue(buffer[value], isThere: read == BatchRead.Found, version);
         }
 
-        return read != BatchRead.NotTaken;
+        return Note(batch, entry, read != BatchRead.NotTaken);
     }
 
     private void WriteValue(ReadOnlySpan<byte> value, bool isThere, int version)
@@ -217,7 +276,7 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
     }
 
     // A wrong expiry is left to the command, which has the error for it.
-    private bool TryWrite(RequestBatch batch, Key key, RespRequest request)
+    private bool TryAddWrite(DoorBatches batches, Command command, RespRequest request)
     {
         Reply? problem = null;
         var expiry = request.Count switch
@@ -226,62 +285,72 @@ internal sealed class PlainRequests(CommandTable commands, TimeProvider time)
             5 => Expiry.Moment(request, 3, time.GetUtcNow(), "set", out problem),
             _ => null,
         };
-        if (problem is not null || !batch.TryWrite(key, request[request.Count == 4 ? 3 : 2], expiry))
+        var entry = new Entry(request, command, 1, _replies.WrittenCount);
+        if (problem is not null || !TryAddWrite(batches, entry, request[request.Count == 4 ? 3 : 2], expiry))
         {
             return false;
         }
 
-        "+OK\r\n"u8.CopyTo(_replies.GetSpan(5));
-        _replies.Advance(5);
+        WriteOk();
         return true;
     }
 
-    // Requests that the batch has not done take the way of single ones, all at once.
-    private async Task ReplaceAsync(RespSession session)
+    // Adds the pairs of an MSET, unless a key is invalid or may be named twice: its first value must never show.
+    private bool TryAddWrites(DoorBatches batches, RespRequest request)
     {
-        var expected = _replies.WrittenSpan.ToArray();
-        var anew = new Task<Reply>?[_entries.Count];
-        for (var index = 0; index < _entries.Count; index++)
+        Span<int> hashes = stackalloc int[request.Count / 2];
+        for (var pair = 0; pair < hashes.Length; pair++)
         {
-            var (request, batch, number, _, command) = _entries[index];
-            anew[index] =
-                command.Writes ? RunAgain(batch.OutcomeOf(number), command, session, request)
-                : batch.IsConfirmed(number) ? null
-                : command.RunAsync(session, request).AsTask();
+            if (!Key.TryCreate(request[(2 * pair) + 1], out var key) || hashes[..pair].Contains(hashes[pair] = SecretHash.Of(key.Span)))
+            {
+                return false;
+            }
         }
 
-        _replies.ResetWrittenCount();
-        for (var index = 0; index < _entries.Count; index++)
+        for (var word = 1; word < request.Count; word += 2)
         {
-            if (anew[index] is { } running)
+            var entry = new Entry(request, _mSet, word, _replies.WrittenCount);
+            if (TryAddWrite(batches, entry, request[word + 1], expiry: null))
             {
-                ReplyWriter.Write(_replies, await running, session.Version);
                 continue;
             }
 
-            if (_entries[index] is { Writes: false } read && read.Batch.TryValueOf(read.Number, out var value))
+            if (entry.IsFirst)
             {
-                WriteValue(value.GetValueOrDefault().Span, value is not null, session.Version);
-                continue;
+                return false;
             }
 
-            var end = index + 1 < _entries.Count ? _entries[index + 1].At : expected.Length;
-            _replies.Write(expected.AsSpan(_entries[index].At..end));
+            _entries.Add(entry); // the pairs before it cannot be taken back
         }
+
+        WriteOk();
+        return true;
     }
 
-    // Null if the write was done.
-    private static Task<Reply>? RunAgain(WriteOutcome? outcome, Command command, RespSession session, RespRequest request) =>
-        outcome switch
-        {
-            null => command.RunAsync(session, request).AsTask(),
-            WriteOutcome.Done => null,
-            _ => Task.FromResult(Errors.Of(outcome)),
-        };
+    private bool TryAddWrite(DoorBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
+        Key.TryCreate(entry.Request[entry.Word], out var key)
+        && batches.Open(key, writes: true) is { } batch
+        && Note(batch, entry, batch.Requests.TryWrite(key, value, expiry));
 
-    // Number: that of the request in its batch. At: where its reply begins.
-    private readonly record struct Entry(RespRequest Request, RequestBatch Batch, int Number, int At, Command Command)
+    private void WriteOk()
     {
+        "+OK\r\n"u8.CopyTo(_replies.GetSpan(5));
+        _replies.Advance(5);
+    }
+
+    // One key of a request. Word: its index there. At: where its part of the reply begins.
+    private readonly record struct Entry(RespRequest Request, Command Command, int Word, int At)
+    {
+        public RequestBatch? Batch { get; init; } // null for a write that none has taken
+
+        public int Number { get; init; } // in the batch
+
+        public bool IsFirst => Word == 1;
+
         public bool Writes => Command.Writes;
+
+        public WriteOutcome? Outcome => Batch?.OutcomeOf(Number);
+
+        public bool IsDone => Writes ? Outcome is WriteOutcome.Done : Batch!.IsConfirmed(Number);
     }
 }

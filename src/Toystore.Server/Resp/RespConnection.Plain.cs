@@ -66,7 +66,7 @@ internal sealed partial class RespConnection
         var ofBatches = plain.EndBatchesAsync();
         var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
         var ending = isFirst && !ofBatches.IsCompleted ? null : plain.EndAsync(ofBatches, session);
-        if (ending is not { IsCompletedSuccessfully: true } || !isFirst)
+        if (ending is not { IsCompletedSuccessfully: true } || !isFirst || plain.Postponed.Count > 0)
         {
             lock (_spares)
             {
@@ -85,7 +85,7 @@ internal sealed partial class RespConnection
             return true;
         }
 
-        Answer(plain, plain.Began);
+        Answer(plain, plain.Replies.Span, plain.Began);
         _hasAnswered = true;
         await (pipe.Output.UnflushedBytes < FlushBytes ? default : SendAsync());
         return true;

@@ -156,7 +156,16 @@ internal sealed partial class RespConnection
             return false;
         }
 
-        Answer(plain, Math.Max(plain.Began, _readyAt), isOpen); // time spent waiting for other replies does not count
+        var sent = 0;
+        for (var index = 0; isOpen && index < plain.Postponed.Count; index++)
+        {
+            var (at, command, request) = plain.Postponed[index];
+            pipe.Output.Write(plain.Replies.Span[sent..at]);
+            (sent, isOpen) = (at, await AnswerLateAsync(command, request));
+        }
+
+        // Time spent waiting for other replies does not count.
+        Answer(plain, isOpen ? plain.Replies.Span[sent..] : default, Math.Max(plain.Began, _readyAt));
         _readyAt = slow.Now;
         lock (_spares)
         {
@@ -169,10 +178,17 @@ internal sealed partial class RespConnection
         return isOpen && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
     }
 
-    private void Answer(PlainRequests plain, long began, bool isOpen = true)
+    private async ValueTask<bool> AnswerLateAsync(Command command, RespRequest request)
+    {
+        var (reply, place) = await TakeRoomAsync(command, request, await ReplyOfAsync(RunLate(command, request)));
+        using var room = place;
+        return await WriteAsync(reply, isSilent: false) && await FlushAsync();
+    }
+
+    private void Answer(PlainRequests plain, ReadOnlySpan<byte> replies, long began)
     {
         _isLong = false;
-        pipe.Output.Write(isOpen ? plain.Replies.Span : default);
+        pipe.Output.Write(replies);
         plain.Observe(slow, session, began);
         plain.Clear();
     }
@@ -216,7 +232,8 @@ internal sealed partial class RespConnection
         }
     }
 
-    private static bool IsLarge(Reply reply) =>
+    /// <summary>True if a reply has to be sent at the pace of its client.</summary>
+    public static bool IsLarge(Reply reply) =>
         reply is Reply.Bulk { Bytes.Length: var length }
             ? !ValueRoom.IsSmall(length)
             : reply is Reply.Long || (ReplyWriter.HasItems(reply) && JobCodec.SizeBound(reply) > LongBytes);

@@ -180,11 +180,12 @@ internal sealed partial class RespConnection(
                 }
 
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
-                if (_isCut)
-                {
-                    request.Dispose();
-                    return;
-                }
+            }
+
+            if (_isCut)
+            {
+                request.Dispose();
+                return;
             }
 
             _claims.Add(command, request, isPostponed: waits);

@@ -111,6 +111,68 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Requests_of_several_keys_join_the_batch_and_count_once()
+    {
+        await using var client = _server.Connect();
+        _store.Asked.Clear();
+        await client.SendAsync("SET a 1\r\nMSET b 2 c 3\r\nMGET k nothing k\r\nSET d 4\r\n");
+        Assert.Equal(["+OK", "+OK", "[0 $-1 0]", "+OK"], await RepliesAsync(client, 4));
+        Assert.Equal(["a", "b", "c", "d"], Assert.Single(KeysByBatch()));
+        var statistics = await client.AskAsync("INFO commandstats");
+        Assert.Contains("cmdstat_mset:calls=1,", statistics, StringComparison.Ordinal);
+        Assert.Contains("cmdstat_mget:calls=1,", statistics, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("MSET a 1 b LARGE c 3", "+OK", "a c b")]
+    [InlineData("MSET a 1 b 2 a 3", "+OK", "a b")]
+    [InlineData("MSET a 1 \"\" 2", "-ERR", "")]
+    [InlineData("MSET a 1 b", "-ERR", "")]
+    [InlineData("MSET a 1 refused LARGE", "-UNKNOWN Some keys were written", "a refused")]
+    [InlineData("MSET refused LARGE failed LARGE", "-UNKNOWN", "refused failed")]
+    [InlineData("MSET failed 1 b LARGE", "-UNKNOWN", "failed")]
+    public async Task No_key_of_an_MSET_is_written_twice_and_none_of_a_wrong_one(string request, string reply, string written)
+    {
+        await using var client = _server.Connect();
+        _store.Asked.Clear();
+        _store.Rule = static batch =>
+            WrittenKeys(batch).Contains("refused") ? StoreWrite.Full
+            : WrittenKeys(batch).Contains("failed") ? StoreWrite.Failed
+            : StoreWrite.Done;
+        request = request.Replace("LARGE", new string('x', 20_000), StringComparison.Ordinal);
+        Assert.StartsWith(reply, await client.AskAsync(request), StringComparison.Ordinal);
+        Assert.Equal(written.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), KeysByBatch().SelectMany(keys => keys).Order());
+    }
+
+    [Theory]
+    [InlineData("SET")]
+    [InlineData("MSET")]
+    public async Task A_write_that_has_waited_for_a_reply_which_breaks_off_is_not_done(string verb)
+    {
+        Assert.IsType<WriteOutcome.Done>(await _node.PutAsync("large", new Value(new byte[1 << 20]), cancellationToken: Cancel));
+        _store.MakeUnreadable("k");
+        _store.Asked.Clear();
+        _store.HoldReads();
+        await using var client = _server.Connect();
+        await client.SendAsync($"MGET {string.Join(' ', Enumerable.Repeat("large", 34))} k\r\n{verb} large gone\r\n");
+        _store.ReleaseReads();
+        await client.Served.WaitAsync(Cancel);
+        Assert.Empty(KeysByBatch());
+    }
+
+    [Fact]
+    public async Task A_batch_has_a_quarter_of_a_MiB_at_most_and_one_value_more()
+    {
+        _store.Asked.Clear();
+        foreach (var client in await InOneRoundAsync([.. Enumerable.Range(0, 40).Select(i => $"SET k{i} {new string('x', 10_000)}")]))
+        {
+            Assert.Equal("+OK", await client.ReplyAsync());
+        }
+
+        Assert.Equal([27, 13], KeysByBatch().Select(static keys => keys.Count));
+    }
+
+    [Fact]
     public async Task A_key_that_was_written_just_before_is_read_as_written()
     {
         await using var client = _server.Connect();
@@ -163,9 +225,19 @@ public sealed class PlainRequestsTests : IAsyncLifetime
             for (var i = random.Next(1, 40); i > 0; i--)
             {
                 var key = random.Next(30);
-                var value = new string((char)('a' + random.Next(26)), random.Next(1, random.Next(10) == 0 ? 6_000 : 200));
-                switch (random.Next(8))
+                var value = new string((char)('a' + random.Next(26)), random.Next(1, random.Next(10) == 0 ? 20_000 : 200));
+                var keys = random.GetItems([.. Enumerable.Range(0, 30)], random.Next(1, 12));
+                switch (random.Next(10))
                 {
+                    case 8:
+                        replies.Add($"[{string.Join(' ', keys.Select(one => expected.GetValueOrDefault(one, "$-1")))}]");
+                        requests += $"MGET r{string.Join(" r", keys)}\r\n";
+                        break;
+                    case 9:
+                        replies.Add("+OK");
+                        var pairs = keys.Select((one, at) => $"r{one} " + (expected[one] = at == key % 4 ? value : $"{round}.{at}"));
+                        requests += $"MSET {string.Join(' ', pairs)}\r\n";
+                        break;
                     case 0:
                         replies.Add(expected.Remove(key) ? ":1" : ":0");
                         requests += $"DEL r{key}\r\n";
@@ -266,6 +338,12 @@ public sealed class PlainRequestsTests : IAsyncLifetime
 
         return replies;
     }
+
+    private IEnumerable<List<string>> KeysByBatch() =>
+        _store
+            .Asked.ToArray()
+            .Where(static asked => asked.Batch.Changes[0].Key.Area == StoreArea.Data)
+            .Select(static asked => WrittenKeys(asked.Batch).ToList());
 
     private static IEnumerable<string> WrittenKeys(StoreBatch batch) =>
         batch.Changes.ToArray().Select(static change => change.Key.Key.ToString());

@@ -1,0 +1,92 @@
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Toystore.Core.Placement;
+using Toystore.Node;
+using Toystore.Storage;
+using Toystore.Tests.Client;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Server.Resp;
+
+/// <summary>Plain requests for keys that another node has, whose values the node of the client learns only from its answers.</summary>
+public sealed class ForeignKeysTests : IAsyncLifetime
+{
+    private readonly List<ToystoreNode> _nodes = [];
+    private RespServer _server = null!;
+    private string[] _foreign = [];
+    private string _own = "";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        List<MemberOptions> members =
+        [
+            .. Enumerable.Range(1, 2).Select(n => new MemberOptions { Id = $"n{n}", Peer = BrokenNode.Nobody().Authority }),
+        ];
+        foreach (var member in members)
+        {
+            var options = new ToystoreOptions
+            {
+                ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01",
+                NodeId = member.Id,
+                N = 1,
+                R = 1,
+                W = 1,
+                Timeout = TimeSpan.FromSeconds(30),
+                OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
+            };
+            members.ForEach(options.Members.Add);
+            _nodes.Add(new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
+        }
+
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
+        var keys = Enumerable.Range(0, 100).Select(static number => $"k{number}").ToList();
+        foreach (var key in keys)
+        {
+            await RedisServer.UntilAsync("the nodes have started", async () => await PutAsync(key, "0") is WriteOutcome.Done);
+        }
+
+        (_own, _foreign) = (keys.First(key => _nodes[0].MayOwn(key)), [.. keys.Where(key => !_nodes[0].MayOwn(key))]);
+        _server = new RespServer(store: _nodes[0], node: _nodes[0]);
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(10_000)]
+    [InlineData(300_000)]
+    public async Task Replies_keep_their_order_and_show_no_later_write_whatever_the_size_of_a_value(int bytes)
+    {
+        var (a, b, value) = (_foreign[0], _foreign[1], new string('v', bytes));
+        await PutAsync(a, value);
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync($"MSET {b} b {_own} own"));
+        await client.SendAsync(
+            $"MGET {b} {_own} {{{b}}}none\r\nGET {a}\r\nGET {_own}\r\nMGET {_own} {a} {b}\r\nGET {b}\r\nSET {a} later\r\nGET {a}\r\n"
+        );
+        foreach (var expected in (string[])["[b own $-1]", value, "own", $"[own {value} b]", "b", "+OK", "later"])
+        {
+            Assert.Equal(expected, await client.ReplyAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Large_values_are_not_kept_for_a_client_that_does_not_read()
+    {
+        var value = new string('v', 300_000);
+        await PutAsync(_foreign[0], value);
+        await PutAsync(_foreign[1], value);
+        await using var client = _server.Connect(unreadBytesMax: 1000);
+        await client.SendAsync($"GET {_foreign[0]}\r\nGET {_foreign[1]}\r\n");
+        await client.ArrivalAsync();
+        await PutAsync(_foreign[1], "read when its reply is next");
+        Assert.Equal([value, "read when its reply is next"], [await client.ReplyAsync(), await client.ReplyAsync()]);
+    }
+
+    private ValueTask<WriteOutcome> PutAsync(string key, string value) =>
+        _nodes[0]
+            .PutAsync(key, new Value(Encoding.ASCII.GetBytes(value)), new WriteOptions { Policy = ConflictPolicy.LastWriteWins }, Cancel);
+}
