@@ -21,8 +21,16 @@ internal static class RedisBuilds
         await using var own = new BenchCluster(nodes, FirstPort, "os");
         await using var other = new BenchCluster(nodes, FirstPort + 50, "os") { Executable = otherBuild };
         Contender[] contenders = [await StartAsync("Toystore", own), await StartAsync("the other build", other)];
-        foreach (var load in RedisLoads.All)
+        foreach (var load in RedisLoads.All.Concat(RedisLoads.Others))
         {
+            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+        }
+
+        if (nodes > 2)
+        {
+            await Task.WhenAll(own.KillAsync(nodes), other.KillAsync(nodes));
+            await Task.WhenAll(own.RestAsync(), other.RestAsync());
+            var load = RedisLoads.Benchmark("SET, 16 at a time, a node is dead", 16, 80_000, "-d", "100", "-t", "set");
             await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
         }
 

@@ -20,7 +20,7 @@ internal static partial class RedisLoads
     private const int Fillers = 10;
     private const int ValueBytes = 100;
 
-    /// <summary>All loads.</summary>
+    /// <summary>The everyday loads.</summary>
     public static RedisLoad[] All { get; } =
     [
         Benchmark("set", 1, 100_000),
@@ -29,6 +29,19 @@ internal static partial class RedisLoads
         Benchmark("get", 16, 1_000_000),
         new("80 % GET, 200 callers, 1 connection", 400_000, (port, keys) => CallAsync(port, keys, 400_000)),
     ];
+
+    /// <summary>Loads with several keys in a request, and with longer values, which they leave behind.</summary>
+    public static RedisLoad[] Others { get; } =
+    [
+        Benchmark("MGET of 10 keys", 1, 40_000, ["MGET", .. Enumerable.Repeat("key:__rand_int__", 10)]),
+        Benchmark("MSET of 10 keys", 1, 15_000, "-d", $"{ValueBytes}", "-t", "mset"),
+        Benchmark("SET of 8 KB, 4 at a time", 4, 15_000, "-d", "8000", "-t", "set"),
+        Benchmark("GET of 8 KB, 4 at a time", 4, 50_000, "-t", "get"),
+    ];
+
+    /// <summary>Returns a load of <c>redis-benchmark</c> with its last arguments.</summary>
+    public static RedisLoad Benchmark(string name, int pipeline, int requests, params string[] load) =>
+        new(name, requests, (port, keys) => BenchmarkAsync(port, keys, load, pipeline, requests));
 
     /// <summary>Writes every key that the loads use, and warms up the server. Returns the number of new keys a second.</summary>
     public static async Task<double> FillAsync(int port, int keys)
@@ -64,9 +77,7 @@ internal static partial class RedisLoads
     }
 
     private static RedisLoad Benchmark(string verb, int pipeline, int requests) =>
-        new($"{verb.ToUpperInvariant()}, {pipeline} at a time", requests, (port, keys) =>
-            BenchmarkAsync(port, keys, verb, pipeline, requests)
-        );
+        Benchmark($"{verb.ToUpperInvariant()}, {pipeline} at a time", pipeline, requests, "-d", $"{ValueBytes}", "-t", verb);
 
     /// <summary>Runs one of the tests of <c>redis-benchmark</c>; returns the requests per second.</summary>
     public static Task<double> BenchmarkAsync(int port, int keys, string verb, int pipeline, long requests) =>
