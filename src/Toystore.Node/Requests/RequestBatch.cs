@@ -246,7 +246,8 @@ internal sealed class RequestBatch(
         }
 
         _questionsBefore = _questions?.Count ?? 0;
-        (_cluster, _questions, _forwarded, _forwardedBytes, AwaitsValues) = (null, null, null, 0, false);
+        (_cluster, _questions, _forwarded, AwaitsValues) = (null, null, null, false);
+        _forwardedBytes = 0;
         _reads.Clear();
         _places.Clear();
         _writes.Clear();

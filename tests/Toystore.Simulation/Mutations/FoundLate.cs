@@ -9,17 +9,17 @@ internal static class FoundLate
     private static readonly Dictionary<string, int> Seeds = new()
     {
         ["accusations-are-swallowed"] = 5,
-        ["actor-outlives-data"] = 3_000_137,
-        ["actor-survives-restart"] = 205,
+        ["actor-outlives-data"] = 3000144,
+        ["actor-survives-restart"] = 219,
         ["arrivals-ignored"] = 15_000_725,
         ["backup-reads-no-hints"] = 19_000_001,
         ["batch-asks-for-no-last"] = 11_000_243,
         ["batch-counts-refusals"] = 11_000_008,
         ["batch-keeps-its-topology"] = 11_000_076,
         ["batch-loses-the-expiry"] = 11_000_006,
-        ["batch-lost-is-not-done"] = 11_000_013,
+        ["batch-lost-is-not-done"] = 11000074,
         ["batch-merge-drops-unseen"] = 13_000_160,
-        ["batch-merge-takes-stale"] = 13_000_068,
+        ["batch-merge-takes-stale"] = 13000079,
         ["batch-needs-one-owner"] = 11_000_007,
         ["batch-read-needs-no-word"] = 11_000_007,
         ["batch-replaces-its-own-copy-only"] = 13_000_003,
@@ -61,7 +61,7 @@ internal static class FoundLate
         ["late-answer-taken-for-another"] = 6,
         ["late-request-carried-out"] = 121,
         ["load-goes-without-own-copy"] = 15_200_442,
-        ["lww-shows-what-was-deleted"] = 352,
+        ["lww-shows-what-was-deleted"] = 536,
         ["many-answered-before-disk"] = 11_000_007,
         ["mark-does-not-refuse"] = 536,
         ["moving-write-needs-old-owners-only"] = 1_000_010,
@@ -83,7 +83,7 @@ internal static class FoundLate
         ["requests-without-bound"] = 27,
         ["reset-forgets-shares"] = 17_000_041,
         ["restore-mints-after-reading"] = 19_000_083,
-        ["retried-condition-replaces-more"] = 9_000_328,
+        ["retried-condition-replaces-more"] = 9000514,
         ["retried-last-write-not-minted-anew"] = 9_000_355,
         ["roll-back-not-noticed"] = 163,
         ["rows-are-equal"] = 11,
@@ -103,6 +103,7 @@ internal static class FoundLate
         ["whole-with-w-silent"] = 19_000_026,
         ["write-forgets-stored"] = 6,
         ["zone-moves-nothing"] = 3_000_096,
+        ["lost-forward-is-not-done"] = 10,
     };
 
     /// <summary>The same mutation, hunted from the seed on that finds it.</summary>
