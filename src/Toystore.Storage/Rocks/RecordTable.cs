@@ -353,9 +353,14 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
     }
 
-    // An entry becomes unsaved with all its room. So that must be about what HasRoomForUnsaved has reckoned with.
-    private static bool Fits(RecordEntry* entry, int length) =>
-        entry->Room >= length && (entry->IsUnsaved || RecordEntry.CostOf(1, entry->Room) <= RecordEntry.CostOf(1, length) * 3 / 2);
+    // An entry becomes unsaved with all its room. Once much is unsaved, that must be about what HasRoomForUnsaved has reckoned with.
+    private bool Fits(RecordEntry* entry, int length) =>
+        entry->Room >= length
+        && (
+            entry->IsUnsaved
+            || _unsavedBytes + entry->Cost <= bytesMax / 4
+            || RecordEntry.CostOf(1, entry->Room) <= RecordEntry.CostOf(1, length) * 5 / 4
+        );
 
     private void List(RecordEntry* entry)
     {
@@ -378,7 +383,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
     }
 
-    // Room that is needed is always found, because unsaved records take three quarters of the memory at most.
+    // Room that is needed is always found, because unsaved records take seven eighths of the memory at most.
     private bool TryMakeRoom(long bytes, bool isNeeded)
     {
         for (var turns = 0; _bytes + bytes > bytesMax; turns++)

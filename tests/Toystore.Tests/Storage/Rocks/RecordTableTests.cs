@@ -188,6 +188,16 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
+    public void A_key_whose_record_shrinks_and_grows_takes_no_more_memory()
+    {
+        Write("k", new string('x', 4000));
+        var before = _table.Bytes;
+        Write("k", "x", isSaved: false);
+        Write("k", new string('x', 4000), isSaved: false);
+        Assert.Equal(before, _table.Bytes);
+    }
+
+    [Fact]
     public void A_piece_has_fewer_records_if_they_are_long()
     {
         for (var i = 0; i < 30; i++)
