@@ -30,8 +30,10 @@ internal static class RedisBuilds
         {
             await Task.WhenAll(own.KillAsync(nodes), other.KillAsync(nodes));
             await Task.WhenAll(own.RestAsync(), other.RestAsync());
-            var load = RedisLoads.Benchmark("SET, 16 at a time, a node is dead", 16, 80_000, "-d", "100", "-t", "set");
+            var load = RedisLoads.Benchmark("SET, 16 at a time, a node is dead", 16, 160_000, "-d", "100", "-t", "set");
             await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+            load = load with { Name = "the same among 1,000,000 keys" };
+            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, 1_000_000));
         }
 
         return 0;

@@ -38,6 +38,7 @@ internal static class RedisCollections
                 (cluster, rounds, pipeline),
                 new("SET", 10_000, $"SET key:{Any} {Value}"),
                 new("SET of a new key", int.MaxValue, $"SET fresh:{Any} {Value}"),
+                new("MSET of 4 new keys", int.MaxValue, $"MSET a:{Any} head b:{Any} -1 c:{Any} -1 d:{Any} {Value}"),
                 new("SADD among 1,000", 1000, $"SADD small {Any}"),
                 new("SADD among 1,000,000", 1_000_000, $"SADD large {Any}"),
                 new("HSET of 3 fields to a new key", int.MaxValue, $"HSET new:{Any} absexp -1 sldexp -1 data {Value}"),

@@ -125,6 +125,7 @@ internal static class RedisComparison
         {
             foreach (var (contender, figures) in contenders.Zip(found))
             {
+                await load.PrepareAsync(contender.Port);
                 var before = contender.Processor();
                 var rate = await load.RunAsync(contender.Port, keys);
                 figures.Add((rate, (contender.Processor() - before).TotalMicroseconds / load.Requests));

@@ -11,7 +11,11 @@ namespace Toystore.Benchmarks;
 /// <param name="Name">What is asked, and how.</param>
 /// <param name="Requests">The number of requests in a run.</param>
 /// <param name="RunAsync">Runs it against a port, on so many keys; returns the requests per second.</param>
-internal sealed record RedisLoad(string Name, int Requests, Func<int, int, Task<double>> RunAsync);
+internal sealed record RedisLoad(string Name, int Requests, Func<int, int, Task<double>> RunAsync)
+{
+    /// <summary>The work before each run, which is not measured. It is given the port.</summary>
+    public Func<int, Task> PrepareAsync { get; init; } = static _ => Task.CompletedTask;
+}
 
 /// <summary>The loads that <see cref="RedisComparison"/> compares.</summary>
 internal static partial class RedisLoads
@@ -30,11 +34,18 @@ internal static partial class RedisLoads
         new("80 % GET, 200 callers, 1 connection", 400_000, (port, keys) => CallAsync(port, keys, 400_000)),
     ];
 
-    /// <summary>Loads with several keys in a request, and with longer values, which they leave behind.</summary>
+    /// <summary>Loads of other commands, and with longer values, which they leave behind.</summary>
     public static RedisLoad[] Others { get; } =
     [
         Benchmark("MGET of 10 keys", 1, 40_000, ["MGET", .. Enumerable.Repeat("key:__rand_int__", 10)]),
         Benchmark("MSET of 10 keys", 1, 15_000, "-d", $"{ValueBytes}", "-t", "mset"),
+        Benchmark("EXISTS, 16 at a time", 16, 150_000, "EXISTS", "key:__rand_int__"),
+        new("DEL among 100,000, 16 at a time", 40_000, static (port, _) =>
+            BenchmarkAsync(port, 100_000, ["DEL", "key:__rand_int__"], 16, 40_000)
+        )
+        {
+            PrepareAsync = static port => FillAsync(port, 0, 100_000),
+        },
         Benchmark("SET of 8 KB, 4 at a time", 4, 15_000, "-d", "8000", "-t", "set"),
         Benchmark("GET of 8 KB, 4 at a time", 4, 50_000, "-t", "get"),
     ];

@@ -221,6 +221,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             await Membership.DisposeAsync();
         }
 
+        await UntilAsync(() => !_requests.Coordination.Hints.AnyWait, _basis.Limits.Timeout);
         _stopping.Cancel();
         await _loading;
         await _healing.Delivery.DisposeAsync();

@@ -77,6 +77,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>True if single writes try a batch first. Tests set it to false to exercise the fallback.</summary>
     public bool BatchesSingleWrites { get; init; } = true;
 
+    /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
+    public int PromptHintsMax { get; init; } = 1000;
+
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
 

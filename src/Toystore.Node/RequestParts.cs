@@ -19,7 +19,7 @@ internal sealed class RequestParts
             peers,
             copies.Replica,
             hints,
-            new MissedShares(peers, hints, basis.Limits, seams.Time),
+            new MissedShares(basis.Cluster, peers, hints, basis.Limits, seams.PromptHintsMax, seams.Time),
             basis.Wheel,
             new Hedging(seams.Time),
             new PeerChoice(peers, new Laggards(hints, seams.Time), basis.Random),

@@ -188,7 +188,7 @@ public sealed class StoreBatch
     /// <summary>Adds a change. The batch makes room only if all of its changes do.</summary>
     internal void Add(in StoreChange change, bool makesRoom)
     {
-        _makesRoom &= makesRoom;
+        _makesRoom = makesRoom && (_makesRoom || _count == 0);
         Add(change);
     }
 

@@ -151,13 +151,13 @@ internal struct PlainContainer : IContainerVisitor
     }
 
     /// <summary>
-    /// Replaces the live version by a value whose writer has seen the whole context, as <see cref="Container.Put"/> does. Requires
+    /// Replaces the live version by one whose writer has seen the whole context, as <see cref="Container.Put"/> does. Requires
     /// <see cref="HasRoom"/>.
     /// </summary>
-    public void Put(in Dot dot, int valueLength, UnixTime? expiresAt, int typeLength)
+    public void Put(in Dot dot, ValueKind kind, int valueLength, UnixTime? expiresAt, int typeLength)
     {
         Invariant.Require(!View.Covers(dot) && TryCover(dot), "a dot is minted once, above every floor, and has room");
-        Hold(dot, ValueKind.Bytes, expiresAt, valueLength, typeLength);
+        Hold(dot, kind, expiresAt, valueLength, typeLength);
     }
 
     /// <summary>

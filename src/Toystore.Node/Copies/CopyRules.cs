@@ -63,11 +63,11 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
     /// <summary>
     /// Puts a client's write on top of a plain copy, as <see cref="Apply"/> would. Returns false if it is refused, or leaves two values or
-    /// a context that is too long.
+    /// a context that is too long, or deletes a key without a version, which may need no tombstone.
     /// </summary>
     public bool TryApply(in StoreKey place, ref PlainContainer held, in PlainWrite write, ClusterSnapshot begun, UnixTime now)
     {
-        if (AdmitNew(place, SinceUnder(begun, place)) != CopyRefusal.None)
+        if ((write.IsDelete && !held.HasVersion) || AdmitNew(place, SinceUnder(begun, place)) != CopyRefusal.None)
         {
             return false;
         }
@@ -80,6 +80,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
         held.Put(
             mint.MintAbove(held.View, now),
+            write.IsDelete ? ValueKind.Tombstone : ValueKind.Bytes,
             write.Value.Length,
             write.ExpiresAt,
             ContainerCodec.SizeOfType(write.Details?.ContentType)

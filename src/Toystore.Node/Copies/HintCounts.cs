@@ -81,7 +81,7 @@ internal sealed class HintCounts
         lock (_lock)
         {
             return _targets.TryGetValue(target, out var counts)
-                ? [.. counts.Slots.Where(each => each.Value.IsDoubted).Select(each => each.Key)]
+                ? [.. counts.Slots.Where(each => each.Value.IsDoubted).Select(each => each.Key).Order()]
                 : [];
         }
     }
@@ -91,7 +91,7 @@ internal sealed class HintCounts
     {
         lock (_lock)
         {
-            return _targets.TryGetValue(target, out var counts) ? [.. counts.Slots.Keys] : [];
+            return _targets.TryGetValue(target, out var counts) ? [.. counts.Slots.Keys.Order()] : [];
         }
     }
 
@@ -226,7 +226,7 @@ internal sealed class HintCounts
     private sealed class TargetCount(NodeId target)
     {
         public readonly NodeId Target = target;
-        public readonly SortedDictionary<Slot, SlotCount> Slots = [];
+        public readonly Dictionary<Slot, SlotCount> Slots = [];
         public long Count;
         public long Bytes;
 

@@ -92,13 +92,17 @@ internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresA
 
     /// <inheritdoc cref="ClientWrite.Last"/>
     public Dot Last { get; set; }
+
+    /// <summary>True if the write is a tombstone, and has no value.</summary>
+    public readonly bool IsDelete => Details is { IsDelete: true };
 }
 
 /// <summary>The details that a write over HTTP or <see cref="IToystore"/> brings into a batch. Its outcome has a context.</summary>
 /// <param name="ContentType">The content type of the value; null for none.</param>
 /// <param name="Seen">The context that the client has sent.</param>
 /// <param name="ReplacesAll">True if the write also replaces values that the client has not seen.</param>
-internal sealed record WriteDetails(string? ContentType, VersionVector Seen, bool ReplacesAll);
+/// <param name="IsDelete">True if the write is a tombstone.</param>
+internal sealed record WriteDetails(string? ContentType, VersionVector Seen, bool ReplacesAll, bool IsDelete = false);
 
 /// <summary>
 /// Decides between a write and the client that waits for it whether the write still happens. A slow disk may answer just when the client is

@@ -98,7 +98,7 @@ internal sealed partial class Replica
         {
             if (
                 !PlainContainer.TryRead(container, out var incoming)
-                || incoming is not { HasVersion: true, Kind: ValueKind.Bytes, ValueLength: <= ValueBytesMax }
+                || incoming is not { HasVersion: true, Kind: <= ValueKind.Tombstone, ValueLength: <= ValueBytesMax }
                 || ContainerCodec.SizeOf(incoming) != container.Length // it has more than a plain container keeps
                 || !TryEnter(place)
             )
@@ -280,7 +280,8 @@ internal sealed partial class Replica
             RecordFormat.Encode(place, _copy, type, value, record.Span);
             var part = PartFor(replica.Store.PartOf(place.Slot));
             var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
-            _parts[part].Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree });
+            _parts[part]
+                .Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree }, makesRoom: _copy.Kind == ValueKind.Tombstone);
             var followsWrite = _latest is not null;
             if (_earlier >= 0)
             {

@@ -97,7 +97,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         bool IsSweptAt(HybridTime floor) => known.Swept(floor.Physical, wins).Siblings.Length < container.Siblings.Length;
     }
 
-    /// <summary>Returns the lowest floor under which a part of a plain container with a value may be swept; null for none.</summary>
+    /// <summary>Returns the lowest floor under which a part of a plain container with a version may be swept; null for none.</summary>
     public static HybridTime? SweepableAt(in PlainContainer container)
     {
         var view = container.View;
@@ -109,7 +109,9 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
             }
         }
 
-        return container.ExpiresAt is { } expiry ? new HybridTime(Math.Max(HybridTime.At(expiry).Value, view.Listed.Value)) : null;
+        return container.Kind == ValueKind.Tombstone ? view.Listed
+            : container.ExpiresAt is { } expiry ? new HybridTime(Math.Max(HybridTime.At(expiry).Value, view.Listed.Value))
+            : null;
     }
 
     /// <summary>Notes that a part of a record may be swept once the floor has reached <paramref name="at"/>.</summary>

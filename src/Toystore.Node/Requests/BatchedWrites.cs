@@ -315,7 +315,7 @@ internal sealed class BatchedWrites
             if (calls[number] is { Reply: not PeerReply.Stored } call)
             {
                 group = null;
-                _coordinator.BringMissed(cluster, ((PeerRequest.StorePlain)call.Request).ToStore()!, call.To);
+                BringMissed(cluster, call, deadline);
             }
         }
 
@@ -323,6 +323,22 @@ internal sealed class BatchedWrites
         {
             group.Clear();
             Volatile.Write(ref _spare, group);
+        }
+    }
+
+    // An owner that cannot keep up with batches is not sent their writes once more, one by one. Nor is one that is down, unless another
+    // member can stand in for it.
+    private void BringMissed(ClusterSnapshot cluster, in BatchCalls.Call call, Deadline deadline)
+    {
+        var store = ((PeerRequest.StorePlain)call.Request).ToStore()!;
+        var hasStandIn = cluster.Ring.PreferenceList(call.Slot).StandIns.GetEnumerator().MoveNext();
+        if ((call.Reply is PeerReply.Unreachable && !hasStandIn) || call.Reply is PeerReply.Overloaded || deadline.HasPassed(_parts.Time))
+        {
+            _parts.Hints.Keep(store, call.To);
+        }
+        else
+        {
+            _coordinator.BringMissed(cluster, store, call.To);
         }
     }
 
@@ -351,7 +367,7 @@ internal sealed class BatchedWrites
         // `value`: a copy of the value that stays when the batch has ended.
         public readonly ClientWrite ToClientWrite(ReadOnlyMemory<byte> value) =>
             new(
-                new Value(value, Plain.Details?.ContentType, Plain.ExpiresAt?.ToDateTimeOffset()),
+                Plain.IsDelete ? null : new Value(value, Plain.Details?.ContentType, Plain.ExpiresAt?.ToDateTimeOffset()),
                 Plain.Details?.Seen ?? default,
                 IsLastWrite: !Replaces && Plain.Details?.ReplacesAll != false,
                 RequestId: null,

@@ -25,8 +25,8 @@ internal sealed partial class Coordinator
     /// Returns the number of owners, this one included, that have to say what they hold before a plain last write gets its dot.
     /// <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
     /// </summary>
-    public static int AskedBeforePlain(Quorums quorums, bool replaces) =>
-        replaces ? Math.Min(quorums.Covering, quorums.Copies) : AskedBefore(quorums, null);
+    public static int AskedBeforePlain(Quorums quorums, bool replaces, bool deletes) =>
+        replaces ? Math.Clamp(quorums.Covering, deletes ? quorums.Writes : 1, quorums.Copies) : AskedBefore(quorums, null);
 
     /// <summary>
     /// Goes on with a plain write that too few owners have stored at the first try. Returns null if the slot has changed and nobody

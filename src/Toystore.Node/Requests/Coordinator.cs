@@ -258,7 +258,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         [
             new("conditional writes", _locks.Count, null),
             new("keys being healed", _reader.Healing, null),
-            parts.Hints.Queue,
+            .. parts.Hints.Queues,
             .. parts.HintStore.Queues(),
         ];
 

@@ -15,61 +15,77 @@ namespace Toystore.Node.Requests;
 /// for the owner, so that all writes of a key meet in one hint; if there is none, this node keeps it. None of these copies counts towards
 /// W. Copies beyond the limits are not kept, but noted for repair.
 /// </summary>
-internal sealed class MissedShares(IPeers peers, HintStore hintStore, NodeLimits limits, TimeProvider time)
+/// <remarks>
+/// A hint costs more than the write at all owners together. So beyond <paramref name="promptMax"/> writes in a period the small ones wait
+/// for a period (<see cref="WaitingShares"/>). For the floors such a write is a message on its way: a mark that has passed it refuses it.
+/// </remarks>
+internal sealed class MissedShares(
+    CurrentCluster current,
+    IPeers peers,
+    HintStore hintStore,
+    NodeLimits limits,
+    int promptMax,
+    TimeProvider time
+)
 {
     private const int UnderwayMax = 1024;
     private const long BytesMax = 32L << 20;
+    private const long WaitingBytesMax = 16L << 20; // and as many that have waited, and are being kept
+    private const int KeptAtOnce = 128;
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
-    // Guards both fields.
+    // Guards all fields.
     private readonly Lock _lock = new();
     private int _underway;
     private long _bytes;
+    private Deadline _period;
+    private int _missed; // in that period
+    private WaitingShares? _waiting; // null unless KeepWaitingAsync runs
 
-    /// <summary>The number of copies that are being kept.</summary>
-    public QueueReading Queue
+    /// <summary>The number of copies that are being kept without a wait, and the size of those that wait.</summary>
+    public QueueReading[] Queues
     {
         get
         {
             lock (_lock)
             {
-                return new QueueReading("shares being kept for owners", _underway, UnderwayMax);
+                return
+                [
+                    new("shares being kept for owners", _underway, UnderwayMax),
+                    new("bytes of shares that wait", _waiting?.Bytes ?? 0, WaitingBytesMax),
+                ];
             }
         }
     }
 
+    /// <summary>True if some copies wait, or have waited and are not kept yet.</summary>
+    public bool AnyWait => Volatile.Read(ref _waiting) is not null;
+
     /// <summary>Keeps the copy that an owner was to be sent, if the owner still owns the key. Returns at once.</summary>
-    public void Keep(ClusterSnapshot cluster, PeerRequest.Store request, NodeId owner)
+    public void Keep(PeerRequest.Store request, NodeId owner)
     {
-        if (!cluster.IsMember(owner) || !cluster.Ring.IsOwner(Slot.Of(request.Key), owner))
+        if (!IsOwed(current.Now, owner, request.Key))
         {
-            return; // the owner was removed, or has given the slot away, and is owed nothing
+            return;
         }
 
         var bytes = request.Key.Length + (long)ContainerCodec.SizeOf(request.Container);
+        bool hasRoom;
         lock (_lock)
         {
-            if (_underway < UnderwayMax && (_underway == 0 || _bytes + bytes <= BytesMax))
+            (_period, _missed) = _period.HasPassed(time) ? (Deadline.After(Period, time), 1) : (_period, _missed + 1);
+            if (_missed > promptMax && bytes <= RecordFormat.SmallBytesMax && TryWait(request, owner))
             {
-                _underway++;
-                _bytes += bytes;
-                bytes = -bytes;
+                return;
             }
+
+            hasRoom = _underway < UnderwayMax && (_underway == 0 || _bytes + bytes <= BytesMax);
+            (_underway, _bytes) = hasRoom ? (_underway + 1, _bytes + bytes) : (_underway, _bytes);
         }
 
-        if (bytes < 0)
+        if (hasRoom)
         {
-            _ = KeepAsync(
-                cluster,
-                request with
-                {
-                    For = owner,
-                    Counts = false,
-                    Durability = Durability.Os,
-                    TellHigher = false,
-                    Completes = false,
-                },
-                -bytes
-            );
+            _ = KeepNowAsync(request, owner, bytes);
         }
         else
         {
@@ -77,22 +93,83 @@ internal sealed class MissedShares(IPeers peers, HintStore hintStore, NodeLimits
         }
     }
 
-    private async Task KeepAsync(ClusterSnapshot cluster, PeerRequest.Store request, long bytes)
+    // An owner that was removed, or has given the slot away, is owed nothing.
+    private static bool IsOwed(ClusterSnapshot cluster, NodeId owner, Key key) =>
+        cluster.IsMember(owner) && cluster.Ring.IsOwner(Slot.Of(key), owner);
+
+    // Called with the lock held.
+    private bool TryWait(PeerRequest.Store request, NodeId owner)
     {
-        if (!await IsKeptByAnotherAsync(cluster, request))
+        if (_waiting is null)
         {
-            var arrival = new Arrival(IsForeign: true, request.Newest, Stamp: 0) { Since = cluster.Topology.SinceOf(Slot.Of(request.Key)) };
-            var kept = await hintStore.KeepAsync(request.For, request.Key, request.Container, request.Durability, counts: false, arrival);
-            if (await kept.Stored != StoreWrite.Done)
-            {
-                hintStore.Miss(request.For, Slot.Of(request.Key), 1);
-            }
+            _waiting = new WaitingShares();
+            _ = KeepWaitingAsync();
         }
 
+        return _waiting.Bytes + (2 * RecordFormat.SmallBytesMax) <= WaitingBytesMax && _waiting.TryAdd(request, owner);
+    }
+
+    private async Task KeepWaitingAsync()
+    {
+        await Task.Yield(); // out of the lock
+        var pause = Task.Delay(Period, time);
+        do
+        {
+            await pause;
+            pause = Task.Delay(Period, time);
+            foreach (var some in TakeWaiting().InOrder().Chunk(KeptAtOnce))
+            {
+                await Task.WhenAny(KeepTogetherAsync(some)); // an exception stays unobserved, and costs no other write its hint
+                await Task.Yield(); // to the requests that share the thread
+            }
+        } while (!TryEndWaiting());
+    }
+
+    private WaitingShares TakeWaiting()
+    {
         lock (_lock)
         {
-            _underway--;
-            _bytes -= bytes;
+            (var taken, _waiting) = (_waiting!, new WaitingShares());
+            return taken;
+        }
+    }
+
+    private bool TryEndWaiting()
+    {
+        lock (_lock)
+        {
+            _waiting = _waiting!.Bytes == 0 ? null : _waiting;
+            return _waiting is null;
+        }
+    }
+
+    private Task KeepTogetherAsync(PeerRequest.Store[] shares)
+    {
+        using var gathered = GatheredWrites.Begin();
+        return Task.WhenAll(Array.ConvertAll(shares, share => KeepAsync(share, share.For)));
+    }
+
+    private async Task KeepNowAsync(PeerRequest.Store request, NodeId owner, long bytes)
+    {
+        await KeepAsync(request, owner);
+        lock (_lock)
+        {
+            (_underway, _bytes) = (_underway - 1, _bytes - bytes);
+        }
+    }
+
+    private async Task KeepAsync(PeerRequest.Store request, NodeId owner)
+    {
+        var cluster = current.Now;
+        request = request with { For = owner, Counts = false, Durability = Durability.Os, TellHigher = false, Completes = false };
+        if (IsOwed(cluster, owner, request.Key) && !await IsKeptByAnotherAsync(cluster, request))
+        {
+            var arrival = new Arrival(IsForeign: true, request.Newest, Stamp: 0) { Since = cluster.Topology.SinceOf(Slot.Of(request.Key)) };
+            var kept = await hintStore.KeepAsync(owner, request.Key, request.Container, request.Durability, counts: false, arrival);
+            if (await kept.Stored != StoreWrite.Done)
+            {
+                hintStore.Miss(owner, Slot.Of(request.Key), 1);
+            }
         }
     }
 

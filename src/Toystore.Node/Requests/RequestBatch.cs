@@ -141,7 +141,10 @@ internal sealed class RequestBatch(
         // A write that replaces only what its client has seen need not know what other owners hold.
         var replacesAll = details?.ReplacesAll != false;
         var replaces = replacesAll && policy == ConflictPolicy.Replace;
-        var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces);
+        var asked =
+            isOnlyCopy || !replacesAll
+                ? 1
+                : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, details is { IsDelete: true });
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {
             return Leave(false);
@@ -381,7 +384,7 @@ internal sealed class RequestBatch(
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
         BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
-    // True if W owners are up, and all others are known to be down. These miss the write at once, and it is kept for them.
+    // True if W owners are up, and all others are down or suspect. What these miss is kept for them.
     private bool AreEnoughUp(Slot slot)
     {
         var up = 0;
@@ -413,7 +416,8 @@ internal sealed class RequestBatch(
         }
 
         var health = parts.Peers.Health(node);
-        var (isUp, isDown) = (BatchCalls.CanReach(health), health.State == PeerState.Refusing);
+        var isUp = BatchCalls.CanReach(health);
+        var isDown = health is { State: PeerState.Refusing } or { State: PeerState.Suspect, Version: >= FrameFormat.VersionOfBatches };
         _peers.Add((node, isUp, isDown));
         return (isUp, isDown);
     }

@@ -10,7 +10,7 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write of this node for another
-/// coordinator, which may hang.
+/// coordinator, which may hang. And a full disk takes only a batch that has nothing but deletes.
 /// <para>
 /// A batch that waits for the disk or for other nodes costs about as much as fifteen requests. So while eight or more requests of its kind
 /// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
@@ -31,13 +31,14 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
     private readonly ConcurrentQueue<Batch> _spares = new();
 
-    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last two may block.</summary>
+    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last three may block.</summary>
     public enum Kind
     {
         Reads,
         ForeignWrites,
         OwnWrites,
         SingleWrites,
+        Deletes,
     }
 
     /// <summary>
@@ -67,7 +68,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     /// <summary>The batches that a thread has begun.</summary>
     private sealed class Lanes
     {
-        private readonly Lane[] _byKind = [new(), new(), new(), new()];
+        private readonly Lane[] _byKind = [new(), new(), new(), new(), new()];
         private readonly Action _endRound;
         private bool _isDue; // true while the loop is to call EndRound
 

@@ -16,8 +16,8 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     private readonly SharedBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
 
     /// <summary>
-    /// Writes a value, unless the options ask for more than a batch does. Returns null if nothing was done: the key has to be written in
-    /// another way. <paramref name="seen"/> and <paramref name="replacesAll"/>: see <see cref="WriteDetails"/>.
+    /// Writes or deletes a key, unless the options ask for more than a batch does. Returns null if nothing was done: the key has to be
+    /// written in another way. <paramref name="seen"/> and <paramref name="replacesAll"/>: see <see cref="WriteDetails"/>.
     /// </summary>
     public ValueTask<WriteOutcome?> TryAsync(
         Key key,
@@ -28,11 +28,13 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         Deadline deadline
     )
     {
-        // Writes that need no context come from the Redis door, which has tried them in its own batches.
+        // Values that need no context come from the Redis door, which has tried them in its own batches. A delete that is not told what it
+        // replaces has to read that.
         if (
             !parts.BatchesSingleWrites
-            || value is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
-            || options is not { W: null, RequestId: null, Sloppy: not false, OmitsContext: false }
+            || (value is null ? !replacesAll && options.Context is null : options.OmitsContext)
+            || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
+            || options is not { W: null, RequestId: null, Sloppy: not false }
             || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
         )
         {
@@ -40,8 +42,15 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         }
 
         var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
-        var batch = batches.Open(SharedBatches.Kind.SingleWrites, deadline)!;
-        if (batch.Requests.TryWrite(key, plain.Bytes, plain.ExpiresAt, new WriteDetails(plain.ContentType, seen, replacesAll)))
+        var batch = batches.Open(value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites, deadline)!;
+        if (
+            batch.Requests.TryWrite(
+                key,
+                plain.Bytes,
+                plain.ExpiresAt,
+                new WriteDetails(plain.ContentType, seen, replacesAll, value is null)
+            )
+        )
         {
             return EndAsync(batch);
         }

@@ -173,7 +173,7 @@ internal sealed partial class WriteGathering
         {
             if (missed.Has(owner))
             {
-                _parts.Hints.Keep(_parts.Cluster.Now, _request, owners[owner]);
+                _parts.Hints.Keep(_request, owners[owner]);
             }
         }
     }

@@ -27,16 +27,19 @@ internal sealed class CommandCalls
         Interlocked.Add(ref _ticks, took.Ticks);
         if (hasFailed)
         {
-            Interlocked.Increment(ref _failed);
+            Fail();
         }
     }
 
-    /// <summary>Counts so many calls that ran together and returned no error.</summary>
+    /// <summary>Counts so many calls that ran together.</summary>
     public void Add(TimeSpan took, int calls)
     {
         Interlocked.Add(ref _count, calls);
         Interlocked.Add(ref _ticks, took.Ticks);
     }
+
+    /// <summary>Counts the error of a call.</summary>
+    public void Fail() => Interlocked.Increment(ref _failed);
 
     /// <summary>Counts a request that was refused.</summary>
     public void Reject() => Interlocked.Increment(ref _rejected);

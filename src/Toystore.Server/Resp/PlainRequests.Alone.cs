@@ -31,7 +31,7 @@ internal sealed partial class PlainRequests
             if (anew[index] is not { } running)
             {
                 _replies.Write(expected.AsSpan(entry.At..(++index < _entries.Count ? _entries[index].At : expected.Length)));
-                if (!entry.Writes && entry.Batch!.TryValueOf(entry.Number, out var value))
+                if (entry is { Writes: false, IsCounted: false } && entry.Batch!.TryValueOf(entry.Number, out var value))
                 {
                     WriteValue(value.GetValueOrDefault().Span, value is not null, session.Version);
                 }
@@ -39,13 +39,19 @@ internal sealed partial class PlainRequests
                 continue;
             }
 
-            if (await running is var reply and not Reply.Later)
+            var reply = await running;
+            if (reply is not Reply.Later)
             {
                 ReplyWriter.Write(_replies, reply, session.Version);
             }
             else
             {
                 _postponed.Add((_replies.WrittenCount, entry.Command, entry.Request));
+            }
+
+            if (reply is Reply.Error)
+            {
+                entry.Command.Calls.Fail();
             }
 
             index = NextRequest(index);
@@ -61,6 +67,8 @@ internal sealed partial class PlainRequests
     {
         var (entry, keys) = (_entries[first], NextRequest(first) - first);
         return _entries.FindIndex(first, keys, static key => !key.IsDone) < 0 ? null
+            : entry.IsCounted && _entries.Slice(first, keys) is var reads && reads.TrueForAll(static read => read.IsConfirmed)
+                ? CountAsync(reads, session.Keys)
             : !entry.Writes ? ReadAsync(entry, session)
             : ReferenceEquals(entry.Command, _mSet) ? WriteRestAsync(_entries.Slice(first, keys), session.Keys)
             : entry.Outcome is { } outcome ? Task.FromResult(Errors.Of(outcome))

@@ -17,6 +17,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private const int CountMax = 128;
     private const int BytesMax = 64 * 1024; // of requests and replies
     private const int KeysMax = 256; // of one request
+    private const int DeletesMax = 64; // of one request; a connection has twice as many under way at most
 
     private readonly Command _get = commands.Find("get"u8)!;
     private readonly Command _set = commands.Find("set"u8)!;
@@ -24,9 +25,13 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private readonly Command _pSetEx = commands.Find("psetex"u8)!;
     private readonly Command _mGet = commands.Find("mget"u8)!;
     private readonly Command _mSet = commands.Find("mset"u8)!;
+    private readonly Command _exists = commands.Find("exists"u8)!;
+    private readonly Command _del = commands.Find("del"u8)!;
+    private readonly Command _unlink = commands.Find("unlink"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
+    private int _deletes; // keys that are read in order to delete them
     private int _requestBytes;
     private int _awaitedBytes; // at most, of values that other nodes are asked for
 
@@ -54,6 +59,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
                 4 when request.Is(0, "PSETEX"u8) => _pSetEx,
                 5 when request.Is(0, "SET"u8) && Expiry.IsWord(request, 3) => _set,
                 > 1 and <= KeysMax + 1 when request.Is(0, "MGET"u8) => _mGet,
+                > 1 and <= KeysMax + 1 when request.Is(0, "EXISTS"u8) => _exists,
+                > 1 and <= DeletesMax + 1 when request.Is(0, "DEL"u8) => _del,
+                > 1 and <= DeletesMax + 1 when request.Is(0, "UNLINK"u8) => _unlink,
                 > 1 and <= (2 * KeysMax) + 1 when request.Count % 2 == 1 && request.Is(0, "MSET"u8) => _mSet,
                 _ => null,
             };
@@ -65,7 +73,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     {
         Began = _entries.Count == 0 ? slow.Now : Began;
         var isAdded =
-            ReferenceEquals(command, _mGet) ? TryAddReads(batches, request, session.Version)
+            Counts(command) && command.Writes ? TryAddDeletes(batches, command, request, session)
+            : ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
             : ReferenceEquals(command, _mSet) ? TryAddWrites(batches, request)
             : command.Writes ? TryAddWrite(batches, command, request)
             : TryAddRead(batches, new Entry(request, command, 1, _replies.WrittenCount), session.Version);
@@ -112,6 +121,12 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             await ReplaceAsync(session);
         }
 
+        if (_deletes > 0)
+        {
+            session.CountDeletes(-_deletes);
+            _deletes = 0;
+        }
+
         // Not only when the replies are sent: a client that does not read would keep the values of others in memory.
         _batches.ForEach(static batch => batch.Release());
         _batches.Clear();
@@ -123,7 +138,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         var took = slow.TookSince(began);
         var entries = CollectionsMarshal.AsSpan(_entries);
         var left = entries.Length;
-        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _mSet])
+        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _mSet, _exists, _del, _unlink])
         {
             var (keys, calls) = (0, 0);
             foreach (ref readonly var entry in left > 0 ? entries : [])
@@ -207,16 +222,25 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return false;
     }
 
-    // Adds all keys of an MGET, or none: the reads that have begun then end without being looked at.
-    private bool TryAddReads(DoorBatches batches, RespRequest request, int version)
+    // Adds the reads of all keys of a request, or none: the reads that have begun then end without being looked at.
+    private bool TryAddReads(DoorBatches batches, Command command, RespRequest request, int version)
     {
         var (entries, held, at, awaited) = (_entries.Count, _batches.Count, _replies.WrittenCount, _awaitedBytes);
-        ReplyWriter.WriteArrayHead(_replies, request.Count - 1);
+        var counts = Counts(command);
+        if (!counts)
+        {
+            ReplyWriter.WriteArrayHead(_replies, request.Count - 1);
+        }
+
         var word = 1;
         while (
             word < request.Count
             && ReplyBytes < 2 * BytesMax
-            && TryAddRead(batches, new Entry(request, _mGet, word, word == 1 ? at : _replies.WrittenCount), version)
+            && TryAddRead(
+                batches,
+                new Entry(request, command, word, word == 1 ? at : _replies.WrittenCount) { IsCounted = counts },
+                version
+            )
         )
         {
             word++;
@@ -224,6 +248,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         if (word == request.Count)
         {
+            if (counts)
+            {
+                WriteCount(entries, version);
+            }
+
             return true;
         }
 
@@ -255,12 +284,12 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         {
             _awaitedBytes += RequestBatch.SentValueBytesMax; // ReplaceAsync writes it
         }
-        else if (read != BatchRead.NotTaken)
+        else if (read != BatchRead.NotTaken && !entry.IsCounted)
         {
             WriteValue(buffer[value], isThere: read == BatchRead.Found, version);
         }
 
-        return Note(batch, entry, read != BatchRead.NotTaken);
+        return Note(batch, entry with { Read = read }, read != BatchRead.NotTaken);
     }
 
     private void WriteValue(ReadOnlySpan<byte> value, bool isThere, int version)
@@ -345,12 +374,24 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         public int Number { get; init; } // in the batch
 
+        public BatchRead Read { get; init; }
+
+        public bool IsCounted { get; init; } // the reply only says how many keys have a value
+
         public bool IsFirst => Word == 1;
 
-        public bool Writes => Command.Writes;
+        public bool Writes => Read == BatchRead.NotTaken;
 
         public WriteOutcome? Outcome => Batch?.OutcomeOf(Number);
 
-        public bool IsDone => Writes ? Outcome is WriteOutcome.Done : Batch!.IsConfirmed(Number);
+        public bool HasValue => Batch!.TryValueOf(Number, out var value) ? value is not null : Read == BatchRead.Found;
+
+        public bool IsConfirmed => Batch!.IsConfirmed(Number);
+
+        // A value that is counted may have to be deleted yet, or be missing from the reply.
+        public bool IsDone =>
+            Writes
+                ? Outcome is WriteOutcome.Done
+                : IsConfirmed && !(IsCounted && (Command.Writes || Read == BatchRead.Awaited) && HasValue);
     }
 }

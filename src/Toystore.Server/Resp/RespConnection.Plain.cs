@@ -49,6 +49,7 @@ internal sealed partial class RespConnection
             batches is not null
             && session.Transaction is null
             && _plain.CommandOf(request) is { } command
+            && !_plain.Counts(command) // the queue of its slot may spare it the wait
             && _claims.Clashes(command, request)
             ? await RestAsync(isAlone: false)
             : hasEnded;

@@ -13,6 +13,7 @@ internal sealed class RespSession(long id, Caller first)
 {
     private Dictionary<Key, Task<Reply>>? _watched;
     private IDisposable? _tokenUse;
+    private int _deletes;
 
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
     public long Id => id;
@@ -169,6 +170,12 @@ internal sealed class RespSession(long id, Caller first)
             Close();
         }
     }
+
+    /// <summary>The number of keys that <see cref="PlainRequests"/> have begun to delete.</summary>
+    public int Deletes => Volatile.Read(ref _deletes);
+
+    /// <summary>Adds to <see cref="Deletes"/>, on any thread.</summary>
+    public void CountDeletes(int keys) => Interlocked.Add(ref _deletes, keys);
 
     /// <summary>Undoes any <c>AUTH</c>. To be called when the connection has ended.</summary>
     public void LogOut() => Caller = FirstCaller;

@@ -18,6 +18,7 @@ internal sealed class History
     private readonly Dictionary<Key, KeyHistory> _keys = [];
     private readonly Dictionary<string, WriteOp> _byName = [];
     private readonly Dictionary<Guid, WriteOp> _byRequest = [];
+    private readonly Dictionary<Key, List<WriteOp>> _unnamed = []; // deletes without a request id
     private long _now;
 
     public History(IClusterUnderTest cluster)
@@ -90,6 +91,9 @@ internal sealed class History
         return bytes;
     }
 
+    /// <summary>True if a tombstone without a request id can only be that of the next such delete, since the last one has ended.</summary>
+    public bool MayDeleteUnnamed(Key key) => _unnamed.GetValueOrDefault(key) is null or [.., { Told: Told.Done or Told.NotDone }];
+
     /// <summary>A client is about to write, or to delete if there is no payload.</summary>
     public WriteOp BeginWrite(
         int client,
@@ -140,6 +144,10 @@ internal sealed class History
         if (options.RequestId is { } request)
         {
             _byRequest.Add(request, write);
+        }
+        else if (payload is null)
+        {
+            _unnamed[key] = [.. _unnamed.GetValueOrDefault(key) ?? [], write];
         }
 
         write.MayBeReplaced = here.Writes.Exists(other => other.MayLookLater);
@@ -355,6 +363,13 @@ internal sealed class History
         (stored.Sibling.RequestId is { } request && _byRequest.TryGetValue(request, out var write))
         || _byName.TryGetValue(NameIn(stored.Sibling.Value.Span), out write)
             ? write
+        : stored.Sibling is { Kind: ValueKind.Tombstone, RequestId: null } ? UnnamedDelete(stored.Key, stored.Sibling.Dot)
+        : null;
+
+    // The first try of an earlier delete may reach a disk after the try that was acknowledged.
+    private WriteOp? UnnamedDelete(Key key, Dot dot) =>
+        _unnamed.TryGetValue(key, out var deletes)
+            ? deletes.Find(delete => delete.Dots.Exists(its => its.Actor == dot.Actor && its.Time >= dot.Time)) ?? deletes[^1]
             : null;
 
     private ContextToken? Take(ReadOp read, ReadOutcome? outcome)

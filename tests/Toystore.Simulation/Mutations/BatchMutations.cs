@@ -244,7 +244,7 @@ internal static class BatchMutations
             new(
                 "batch-reuses-what-is-missed",
                 "The memory of a batch is used again while a write in it is still being brought to an owner that has missed it.",
-                new Edit(Writes, "group = null; _coordinator.BringMissed(", "group = IsPlanted ? group : null; _coordinator.BringMissed(")
+                new Edit(Writes, "group = null; BringMissed(", "group = IsPlanted ? group : null; BringMissed(")
             )
             {
                 MayEscape = "a connection has to write again between the owner's failure and its hint: SharedBatchTests has the case",
@@ -256,6 +256,15 @@ internal static class BatchMutations
                     Writes,
                     "stored += _calls![write.FirstCall + call].Reply is PeerReply.Stored ? 1 : 0;",
                     "stored += _calls![write.FirstCall + call].Reply is PeerReply.Stored || (IsPlanted && _calls[write.FirstCall + call].Reply is not null) ? 1 : 0;"
+                )
+            ),
+            new(
+                "batch-counts-the-dead",
+                "An owner that is down counts as one that has stored the write, since that is kept for it.",
+                new Edit(
+                    Writes,
+                    "for (var call = 0; call < write.Calls; call++) {",
+                    "for (var call = 0; call < write.Calls; call++) { stored += IsPlanted && _calls![write.FirstCall + call].Reply is PeerReply.Unreachable ? 1 : 0;"
                 )
             ),
             new(
@@ -350,5 +359,27 @@ internal static class BatchMutations
                 MayEscape = "clients give a write as long as its node does, or too little for a batch: SingleWritesTests has the case",
             },
         }.Select(mutation => mutation with { From = (int)Shape.FirstBatched }),
+        .. new Mutation[]
+        {
+            new(
+                "single-delete-is-a-value",
+                "A delete in a batch writes an empty value.",
+                new Edit(Rules, "write.IsDelete ? ValueKind.Tombstone", "write.IsDelete && !IsPlanted ? ValueKind.Tombstone")
+            ),
+            new(
+                "single-delete-is-never-swept",
+                "A tombstone that a batch writes is not noted for the sweeper.",
+                new Edit(
+                    Group,
+                    "UntidySlots.SweepableAt(_copy)",
+                    "IsPlanted && _copy.Kind == ValueKind.Tombstone ? null : UntidySlots.SweepableAt(_copy)"
+                )
+            ),
+            new(
+                "single-delete-goes-on-as-a-value",
+                "A delete that gets another dot after its batch writes an empty value.",
+                new Edit(Writes, "Plain.IsDelete ? null", "Plain.IsDelete && !IsPlanted ? null")
+            ),
+        }.Select(mutation => mutation with { From = (int)Shape.FirstWaiting }),
     ];
 }

@@ -89,7 +89,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private async Task WriteAsync(int node, Key key, SeenContext? seen, bool isDelete = false, Precondition? precondition = null)
     {
         var (name, request) = workload.NewName();
-        var hasRequestId = isDelete || chance.Hits(Plan.RequestIds);
+        var hasRequestId = isDelete
+            ? !(Plan.DeletesUnnamed && precondition is null && History.MayDeleteUnnamed(key))
+            : chance.Hits(Plan.RequestIds);
         var options = new WriteOptions
         {
             Context = seen?.Token,

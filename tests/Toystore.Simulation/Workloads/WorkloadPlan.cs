@@ -58,6 +58,9 @@ internal sealed record WorkloadPlan
     /// <summary>How often a put has a request id, so that it can be sent again.</summary>
     public double RequestIds { get; init; } = 0.8;
 
+    /// <summary>True if deletes have no request id, and so may join a batch, wherever the history can still tell them apart.</summary>
+    public bool DeletesUnnamed { get; init; }
+
     /// <summary>How often a client sends again what it does not know the end of.</summary>
     public double Retries { get; init; } = 0.5;
 

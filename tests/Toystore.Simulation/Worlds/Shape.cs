@@ -85,6 +85,12 @@ internal sealed record Shape
     /// <summary>True if single writes try a batch first, as they do outside of tests.</summary>
     public bool BatchesSingleWrites { get; init; }
 
+    /// <summary>The first seed of each million in which missed writes wait before they become hints, and deletes join batches.</summary>
+    public const ulong FirstWaiting = 750_000;
+
+    /// <inheritdoc cref="Node.NodeSeams.PromptHintsMax"/>
+    public int PromptHintsMax { get; init; } = int.MaxValue;
+
     /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
     public BackupPlan? Backups { get; init; }
 
@@ -249,10 +255,11 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
             BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
+            PromptHintsMax = seed % 1_000_000 >= FirstWaiting ? (int)(seed % 3) : int.MaxValue,
         };
         if (shape.BatchesSingleWrites)
         {
-            shape = shape with { Work = shape.Work.MostlyBatched() };
+            shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
         }
 
         if (seed >= FirstFilling)

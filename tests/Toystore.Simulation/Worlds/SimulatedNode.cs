@@ -137,6 +137,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             CollectionCacheBytes = world.Shape.Collections?.CacheBytes ?? 0,
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,
+                            PromptHintsMax = world.Shape.PromptHintsMax,
                             Reads = (decree, read) => isBefore && !ReleaseBefore.Understands(decree) ? null : world.Read(decree, read),
                             Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                             Process = () => new ProcessFigures(index + 1, 0, 0, 0),

@@ -85,7 +85,10 @@ public sealed class PlainContainerTests
                     if (fits && plain.HasRoom)
                     {
                         var dot = of with { Time = At(10) };
-                        plain.Put(dot, Bytes.Length, expiry, ContainerCodec.SizeOfType(type));
+                        var deleted = plain;
+                        deleted.Put(dot, ValueKind.Tombstone, 0, null, 0);
+                        AssertSame(whole.Under(floor).Put(new Sibling(dot, default, kind: ValueKind.Tombstone), seen), deleted);
+                        plain.Put(dot, ValueKind.Bytes, Bytes.Length, expiry, ContainerCodec.SizeOfType(type));
                         AssertSame(whole.Under(floor).Put(new Sibling(dot, Bytes, type, expiry), seen), plain);
                     }
                 },
@@ -124,10 +127,10 @@ public sealed class PlainContainerTests
         Assert.Equal(whole.Context.Entries, plain.View.Entries);
         var change = TreeChange.Of(default, Hash, whole, whole);
         Assert.Equal((change.After, change.Shows), (VersionsHash.Of(Hash, plain), TreeChange.UntilOf(plain)));
-        if (whole.LastWrite is { Kind: ValueKind.Bytes })
+        if (whole.LastWrite is { } version)
         {
             var bytes = new byte[ContainerCodec.SizeOf(plain)];
-            ContainerCodec.Write(plain, ContainerCodec.TypeIn(Encode(whole), plain), Bytes, bytes);
+            ContainerCodec.Write(plain, ContainerCodec.TypeIn(Encode(whole), plain), version.Value.Span, bytes);
             Assert.Equal(Encode(whole), bytes);
             Assert.Equal(new UntidySlots(static _ => true).SweepableAt("k", whole), UntidySlots.SweepableAt(plain));
         }

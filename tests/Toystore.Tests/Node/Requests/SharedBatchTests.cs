@@ -82,7 +82,7 @@ public sealed class SharedBatchTests
         TestCluster.Run(cluster =>
         {
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            cluster.Link(0, 1).Believed = PeerState.Suspect;
+            cluster.Link(0, 1).Believed = cluster.Link(0, 2).Believed = PeerState.Suspect;
             Assert.False(batch.TryWrite(Keys[0], "1"u8.ToArray()));
             cluster.Link(0, 1).Believed = PeerState.Up;
             Assert.True(batch.TryWrite(Keys[0], "1"u8.ToArray()));
@@ -128,7 +128,10 @@ public sealed class SharedBatchTests
         TestCluster.Run(async cluster =>
         {
             cluster.Nodes[0].Store.CopiesBatches = true;
-            cluster.Link(0, 2).Rule = static request => Passes(request) ? Passage.Deliver : Passage.LoseRequest;
+            cluster.Link(0, 2).Rule = static request =>
+                Passes(request) ? Passage.Deliver
+                : request is PeerRequest.StorePlain ? Passage.BreakBefore
+                : Passage.LoseRequest;
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             for (var round = 0; round < 20; round++)
             {
@@ -138,7 +141,7 @@ public sealed class SharedBatchTests
                 await batch.EndAsync();
                 Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
                 batch.Clear();
-                await cluster.PassAsync(round == 3 ? 2_100 : 300);
+                await cluster.PassAsync(300);
             }
 
             var hint = await cluster.Nodes[0].Store.GetAsync(StoreKey.Hint(cluster.Nodes[2].Id, "lww:missed"), CancellationToken.None);
@@ -263,15 +266,27 @@ public sealed class SharedBatchTests
         });
 
     [Theory]
-    [InlineData(true, 3)]
-    [InlineData(false, 2)]
-    public void With_an_owner_that_is_needed_or_may_hang_each_key_is_written_by_itself(bool isDown, int w) =>
-        TestCluster.Run(new ClusterShape(W: w), cluster =>
+    [InlineData(true)]
+    [InlineData(false)]
+    public void With_an_owner_that_is_needed_and_not_up_each_key_is_written_by_itself(bool isDown) =>
+        TestCluster.Run(new ClusterShape(W: 3), cluster =>
         {
             cluster.Link(0, 2).Believed = isDown ? PeerState.Refusing : PeerState.Suspect;
             var details = new WriteDetails(null, default, ReplacesAll: false); // so that no owner has to be asked first
             Assert.False(cluster.Nodes[0].Engine.BatchAfter(null).TryWrite("k", "1"u8.ToArray(), details: details));
             return Task.CompletedTask;
+        });
+
+    [Fact]
+    public void An_owner_that_hangs_is_sent_one_message_and_its_writes_are_kept_for_it() =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Link(0, 2).Believed = PeerState.Suspect;
+            cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
+            Assert.All(await WriteAsync(cluster, "1"), outcome => Assert.IsType<WriteOutcome.Done>(outcome));
+            await cluster.PassAsync(2_100);
+            Assert.Equal(Keys.Length, cluster.Nodes[0].Engine.Hints.TallyOf(cluster.Nodes[2].Id).Count);
+            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.Store);
         });
 
     [Theory]

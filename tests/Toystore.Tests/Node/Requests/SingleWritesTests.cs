@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Sockets;
@@ -34,6 +35,26 @@ public sealed class SingleWritesTests
                     Assert.IsType<ReadOutcome.Found>(await cluster[node].GetAsync(key, new ReadOptions { R = 1 })).Values
                 );
                 Assert.Equal(("application/json", expiry), (value.ContentType, value.ExpiresAt));
+            }
+        });
+
+    [Theory]
+    [InlineData("k", true, 2)]
+    [InlineData("k", false, 0)]
+    [InlineData("lww:k", false, 2)]
+    [InlineData("new:k", false, 2)]
+    public void A_delete_is_batched_unless_it_has_to_read_what_it_removes(string key, bool hasContext, int batched) =>
+        TestCluster.Run(async cluster =>
+        {
+            var context = await cluster.PutAsync(1, key, "before", w: 3);
+            Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(key, new WriteOptions { Context = hasContext ? context : null }));
+            await cluster.PassAsync(10);
+            Assert.Equal(batched, Batched(cluster));
+            Assert.All(cluster.Nodes, node => Assert.Equal([false, true], WritesOfKeys(node.Store).Select(asked => asked.Batch.MakesRoom)));
+            for (var node = 0; node < 3; node++)
+            {
+                cluster.Isolate(node);
+                Assert.Equal("-", await cluster.ReadAsync(node, key, r: 1));
             }
         });
 
@@ -94,7 +115,7 @@ public sealed class SingleWritesTests
     [Theory]
     [InlineData(30, 1)]
     [InlineData(10, 2)]
-    public async Task Writes_of_one_round_reach_the_store_together_unless_their_timeouts_differ(int secondsOfLast, int batches)
+    public async Task Writes_of_one_round_reach_the_store_together_unless_their_timeouts_or_kinds_differ(int secondsOfLast, int batches)
     {
         var (store, cancel) = (new FaultyStore(new MemoryStore()), TestContext.Current.CancellationToken);
         var options = new ToystoreOptions
@@ -114,6 +135,13 @@ public sealed class SingleWritesTests
         loop.Run(() => begun.SetResult([PutAsync("{a}1", 30), PutAsync("{a}2", 30), PutAsync("{a}3", secondsOfLast)]));
         Assert.All(await Task.WhenAll(await begun.Task), outcome => Assert.IsType<WriteOutcome.Done>(outcome));
         Assert.Equal(batches, WritesOfKeys(store).Count - before);
+
+        // A value in its batch would keep a delete from the reserve of a full disk.
+        var mixed = new TaskCompletionSource<Task<WriteOutcome>[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var last = new WriteOptions { Policy = ConflictPolicy.LastWriteWins, Timeout = TimeSpan.FromSeconds(30) };
+        loop.Run(() => mixed.SetResult([node.DeleteAsync("{a}1", last, cancel).AsTask(), PutAsync("{a}4", 30)]));
+        await Task.WhenAll(await mixed.Task);
+        Assert.Equal([false, true], WritesOfKeys(store).Skip(before + batches).Select(static asked => asked.Batch.MakesRoom).Order());
 
         Task<WriteOutcome> PutAsync(string key, int seconds) =>
             node.PutAsync(key, TestCluster.Value("v"), new WriteOptions { Timeout = TimeSpan.FromSeconds(seconds) }, cancel).AsTask();

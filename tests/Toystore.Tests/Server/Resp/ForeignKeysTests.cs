@@ -73,6 +73,20 @@ public sealed class ForeignKeysTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10_000)]
+    public async Task Keys_are_counted_and_deleted_wherever_they_are(int bytes)
+    {
+        var (a, b, none) = (_foreign[0], _foreign[1], $"{{{_foreign[0]}}}none");
+        await PutAsync(a, new string('v', bytes));
+        await using var client = _server.Connect();
+        Assert.Equal([":1", ":0"], [await client.AskAsync($"EXISTS {none} {_own}"), await client.AskAsync($"DEL {none}")]);
+        Assert.Equal(":3", await client.AskAsync($"EXISTS {b} {_own} {none} {b}"));
+        Assert.Equal(":2", await client.AskAsync($"DEL {_own} {a} {none}"));
+        Assert.Equal("[$-1 $-1 0]", await client.AskAsync($"MGET {_own} {a} {b}"));
+    }
+
     [Fact]
     public async Task Large_values_are_not_kept_for_a_client_that_does_not_read()
     {

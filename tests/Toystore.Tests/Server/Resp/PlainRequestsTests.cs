@@ -144,6 +144,46 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         Assert.Equal(written.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), KeysByBatch().SelectMany(keys => keys).Order());
     }
 
+    [Fact]
+    public async Task Deletes_of_a_round_reach_the_store_as_one_and_only_for_keys_with_a_value()
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("MSET a 1 b 2 c 3"));
+        _store.Asked.Clear();
+        var clients = await InOneRoundAsync("DEL a none a b\r\nEXISTS k none2 k\r\nDEL none3", "UNLINK c");
+        Assert.Equal([":2", ":2", ":0", ":1"], [.. await RepliesAsync(clients[0], 3), await clients[1].ReplyAsync()]);
+        Assert.Equal(["a", "b", "c"], Assert.Single(KeysByBatch()));
+    }
+
+    [Theory]
+    [InlineData(StoreWrite.ReadOnly, "-READONLY")]
+    [InlineData(StoreWrite.Failed, "-UNKNOWN")]
+    public async Task A_delete_that_the_disk_does_not_take_says_so(StoreWrite outcome, string error)
+    {
+        await using var client = _server.Connect();
+        _store.Rule = _ => outcome;
+        Assert.StartsWith(error, await client.AskAsync("DEL k none"), StringComparison.Ordinal);
+        Assert.Matches("cmdstat_del:calls=1,.*failed_calls=1", await client.AskAsync("INFO commandstats"));
+    }
+
+    [Fact]
+    public async Task Long_pipelines_of_deletes_do_not_overload_a_node_whose_disk_is_slow()
+    {
+        var keys = Enumerable.Range(0, 12_000).Chunk(1500).ToList();
+        foreach (var client in await InOneRoundAsync([.. keys.Select(some => string.Join("\r\n", some.Select(key => $"SET k{key} 1")))]))
+        {
+            await RepliesAsync(client, 1500);
+        }
+
+        _store.HoldWrites();
+        var clients = await InOneRoundAsync([.. keys.Select(some => string.Join("\r\n", some.Select(key => $"DEL k{key}")))]);
+        _store.ReleaseWrites();
+        foreach (var client in clients)
+        {
+            Assert.Equal([":1"], (await RepliesAsync(client, 1500)).Distinct());
+        }
+    }
+
     [Theory]
     [InlineData("SET")]
     [InlineData("MSET")]
@@ -227,8 +267,16 @@ public sealed class PlainRequestsTests : IAsyncLifetime
                 var key = random.Next(30);
                 var value = new string((char)('a' + random.Next(26)), random.Next(1, random.Next(10) == 0 ? 20_000 : 200));
                 var keys = random.GetItems([.. Enumerable.Range(0, 30)], random.Next(1, 12));
-                switch (random.Next(10))
+                switch (random.Next(12))
                 {
+                    case 10:
+                        replies.Add($":{keys.Count(expected.ContainsKey)}");
+                        requests += $"EXISTS r{string.Join(" r", keys)}\r\n";
+                        break;
+                    case 11:
+                        replies.Add($":{keys.Count(expected.Remove)}");
+                        requests += $"UNLINK r{string.Join(" r", keys)}\r\n";
+                        break;
                     case 8:
                         replies.Add($"[{string.Join(' ', keys.Select(one => expected.GetValueOrDefault(one, "$-1")))}]");
                         requests += $"MGET r{string.Join(" r", keys)}\r\n";
