@@ -370,16 +370,22 @@ internal static class BatchMutations
                 "single-delete-is-never-swept",
                 "A tombstone that a batch writes is not noted for the sweeper.",
                 new Edit(
-                    Group,
-                    "UntidySlots.SweepableAt(_copy)",
-                    "IsPlanted && _copy.Kind == ValueKind.Tombstone ? null : UntidySlots.SweepableAt(_copy)"
+                    "src/Toystore.Node/Copies/UntidySlots.cs",
+                    "container.Kind == ValueKind.Tombstone ?",
+                    "container.Kind == ValueKind.Tombstone && !IsPlanted ?"
                 )
-            ),
+            )
+            {
+                MayEscape = "nothing else may lead the sweeper to the key: PlainContainerTests has the case",
+            },
             new(
                 "single-delete-goes-on-as-a-value",
                 "A delete that gets another dot after its batch writes an empty value.",
                 new Edit(Writes, "Plain.IsDelete ? null", "Plain.IsDelete && !IsPlanted ? null")
-            ),
+            )
+            {
+                MayEscape = "marks have to pass a delete between its dot and its arrival: SingleWritesTests has the case",
+            },
         }.Select(mutation => mutation with { From = (int)Shape.FirstWaiting }),
     ];
 }

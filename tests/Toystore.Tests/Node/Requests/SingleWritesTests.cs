@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Sockets;
@@ -56,6 +58,21 @@ public sealed class SingleWritesTests
                 cluster.Isolate(node);
                 Assert.Equal("-", await cluster.ReadAsync(node, key, r: 1));
             }
+        });
+
+    [Fact]
+    public void A_delete_that_is_minted_again_above_the_marks_of_others_stays_a_delete() =>
+        TestCluster.Run(async cluster =>
+        {
+            var context = await cluster.PutAsync(0, "k", "before", w: 3);
+            var mark = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
+            foreach (var other in (int[])[1, 2])
+            {
+                Assert.True(await cluster.Nodes[other].Engine.Marks.RaiseAsync(mark));
+            }
+
+            Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync("k", new WriteOptions { Context = context }));
+            Assert.Equal((2, "-"), (Batched(cluster), await cluster.ReadAsync(2, "k", r: 3)));
         });
 
     [Fact]
