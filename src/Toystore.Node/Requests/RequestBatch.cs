@@ -133,7 +133,9 @@ internal sealed class RequestBatch(
             return Leave(false);
         }
 
-        if (!isOnlyCopy && !AreEnoughUp(slot))
+        // A store that refuses a write after it was sent costs this node its actor, so the router has to find another coordinator.
+        var isDelete = details is { IsDelete: true };
+        if (!isOnlyCopy && (!AreEnoughUp(slot) || (_writes.Count == 0 && !coordinator.CanStore(isDelete ? null : new Value(value)))))
         {
             return Leave(false);
         }
@@ -141,10 +143,7 @@ internal sealed class RequestBatch(
         // A write that replaces only what its client has seen need not know what other owners hold.
         var replacesAll = details?.ReplacesAll != false;
         var replaces = replacesAll && policy == ConflictPolicy.Replace;
-        var asked =
-            isOnlyCopy || !replacesAll
-                ? 1
-                : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, details is { IsDelete: true });
+        var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, isDelete);
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
         {
             return Leave(false);

@@ -277,6 +277,19 @@ public sealed class SharedBatchTests
             return Task.CompletedTask;
         });
 
+    [Theory]
+    [InlineData(StoreWrite.Full, false, false)]
+    [InlineData(StoreWrite.Full, true, true)]
+    [InlineData(StoreWrite.ReadOnly, true, false)]
+    public void An_owner_coordinates_no_write_that_its_store_would_refuse(StoreWrite writable, bool isDelete, bool isTaken) =>
+        TestCluster.Run(cluster =>
+        {
+            cluster.Nodes[0].Store.Writable = writable;
+            var details = isDelete ? new WriteDetails(null, default, ReplacesAll: true, IsDelete: true) : null;
+            Assert.Equal(isTaken, cluster.Nodes[0].Engine.BatchAfter(null).TryWrite(Keys[0], default, details: details));
+            return Task.CompletedTask;
+        });
+
     [Fact]
     public void An_owner_that_hangs_is_sent_one_message_and_its_writes_are_kept_for_it() =>
         TestCluster.Run(async cluster =>
