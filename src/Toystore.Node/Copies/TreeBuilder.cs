@@ -42,6 +42,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private List<Lot> _ended = [];
     private int _slotsAtOnce = SlotsAtOnceMin; // more if there are few keys: each visit holds up all writers for a moment
     private int _from;
+    private int _soundAlone; // slots that were scanned one by one since the last failure
     private Task _loop = Task.CompletedTask;
     private long _keys;
     private long _nextTry; // the next attempt for any slot that could not be read
@@ -182,7 +183,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
                     await ScanAsync(snapshot, run, lot);
                 }
 
-                _alone.ExceptWith(lot.Slots);
+                NoteSound(lot.Slots);
                 lot.Slots.ForEach(slot => _notBefore.Remove(slot));
                 Adapt(lot.Slots.Count, _keys - before);
             }
@@ -215,9 +216,19 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         }
     }
 
+    // A disk that fails for a moment fails every lot. So once as many slots as a lot has were read one by one, lots are tried again.
+    private void NoteSound(List<Slot> lot)
+    {
+        if (lot is [var only] && _alone.Remove(only) && ++_soundAlone == SlotsAtOnceMin)
+        {
+            _alone.RemoveWhere(slot => !_notBefore.ContainsKey(slot));
+        }
+    }
+
     // One unreadable slot must not hold up its neighbours.
     private void LeaveAlone(List<Slot> lot, StoreException problem)
     {
+        _soundAlone = 0;
         if (lot.Count > SlotsAtOnceMin)
         {
             (_slotsAtOnce, _from) = (SlotsAtOnceMin, lot[0].Index);

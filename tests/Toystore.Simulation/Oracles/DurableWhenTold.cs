@@ -56,8 +56,12 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
                     .Writes.Where(next => next.Node == write.Node && (next.IsPending || next.EndedAt >= write.SentAt))
                     .SelectMany(next => next.Dots),
             ]
-        : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? [context.Highest]
+        : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? WithLater(write, context.Highest)
         : [];
+
+    // The ledger knows the losses only of dots that were live on a disk. A later dot of the same actor has seen this one.
+    private List<Dot> WithLater(WriteOp write, Dot dot) =>
+        [dot, .. history.Ledger.DotsOf(write.Key).Where(later => later.Actor == dot.Actor && later.Time > dot.Time)];
 
     private int CountHolders(WriteOp write, Dot dot, bool isDurable)
     {

@@ -208,6 +208,13 @@ public sealed class SeedTests
                 .Order()
         );
 
+    [Fact]
+    public void A_second_of_read_errors_at_the_start_does_not_have_all_slots_scanned_one_by_one() =>
+        Assert.Null(Replay.Failure(11_750_249));
+
+    [Fact]
+    public void A_stand_in_may_lose_an_unsynced_write_that_it_only_held_as_replaced() => Assert.Null(Replay.Failure(13_753_278, [3, 4, 8]));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
