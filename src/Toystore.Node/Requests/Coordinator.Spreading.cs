@@ -164,6 +164,15 @@ internal sealed partial class Coordinator
                 continue;
             }
 
+            if (written.State == WriteState.Done && written.Higher >= local.Newest.Time && attempt < RemintsMax)
+            {
+                return new WriteOutcome.Unknown(
+                    request.Needed.Most,
+                    written.Stored,
+                    "Its slot has moved meanwhile, and an earlier write of the key may still show."
+                );
+            }
+
             if (written.TooLow.Value > 0 && written.State != WriteState.Done && canMint && !request.Deadline.HasPassed(parts.Time))
             {
                 // This node's clock is behind. The second try covers the first, which some owners may hold by now. If the first was

@@ -215,6 +215,15 @@ public sealed class SeedTests
     [Fact]
     public void A_stand_in_may_lose_an_unsynced_write_that_it_only_held_as_replaced() => Assert.Null(Replay.Failure(13_753_278, [3, 4, 8]));
 
+    [Fact]
+    public void A_write_of_a_batch_may_be_replaced_by_a_forwarded_one_before_any_disk_shows_it() => Assert.Null(Replay.Failure(11_754_069));
+
+    [Theory]
+    [InlineData(11_752_507)]
+    [InlineData(11_755_209)]
+    public void A_last_write_whose_coordinator_loses_the_slot_is_not_done_below_an_earlier_one(ulong seed) =>
+        Assert.Null(Replay.Failure(seed));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
