@@ -85,10 +85,15 @@ internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) 
     }
 
     // Its W owners and those of the earlier one overlap: one of them told its coordinator of the earlier dot, and it was minted above that.
+    // While a slot moves, the owners beside a stand-in may be new ones, which know no earlier write.
     private void Check(WriteOp write)
     {
+        var told =
+            history.IsElastic && write.Outcome is WriteOutcome.Done { StandIns: > 0 } done
+                ? write.Needed - done.StandIns
+                : write.OwnersTold;
         if (
-            history.Expectations.LastWrite(history.Of(write.Key), write.OwnersTold, write.Begin, isRead: false) is not { } last
+            history.Expectations.LastWrite(history.Of(write.Key), told, write.Begin, isRead: false) is not { } last
             || last.Write == write
             || write.Highest.CompareTo(last.Proof.Floor) > 0
             || history.Expectations.IsClockToBlame(write, last.Proof.Floor)

@@ -224,6 +224,11 @@ public sealed class SeedTests
     public void A_last_write_whose_coordinator_loses_the_slot_is_not_done_below_an_earlier_one(ulong seed) =>
         Assert.Null(Replay.Failure(seed));
 
+    [Theory]
+    [InlineData(11_754_699)]
+    [InlineData(11_757_793)]
+    public void A_new_owner_and_a_stand_in_cannot_know_the_last_write_of_the_old_owner(ulong seed) => Assert.Null(Replay.Failure(seed));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
