@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
+using Toystore.Tasks;
 
 namespace Toystore.Node;
 
@@ -41,6 +43,11 @@ internal sealed partial class PeerService
         AddStored(replies, joined, group);
         return new ValueTask<PeerReply>(new PeerReply.Many(replies));
     }
+
+    // A write that needs no sync is cheaper as a batch of one: it makes no containers, and is answered by the thread that has read it.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> AnswerAsManyAsync(ClusterSnapshot snapshot, PeerCall call, CancellationToken cancellationToken) =>
+        ((PeerReply.Many)await AnswerAsync(snapshot, call, new PeerRequest.Many([call.Request]), cancellationToken)).Each[0];
 
     private void Prefetch(PeerRequest.Many many)
     {

@@ -153,9 +153,12 @@ internal sealed partial class PeerService(
     }
 
     private ValueTask<PeerReply> AnswerAllAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
-        call.Request is PeerRequest.Many many
-            ? AnswerAsync(snapshot, call, many, cancellationToken)
-            : AnswerAsync(snapshot, call, cancellationToken);
+        call.Request switch
+        {
+            PeerRequest.Many many => AnswerAsync(snapshot, call, many, cancellationToken),
+            PeerRequest.StorePlain { Durability: Durability.Os } => AnswerAsManyAsync(snapshot, call, cancellationToken),
+            _ => AnswerAsync(snapshot, call, cancellationToken),
+        };
 
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
         call.Request switch

@@ -239,6 +239,33 @@ public sealed class SharedBatchTests
             Assert.True(record.Bytes.Span.IndexOf(request.ToByteArray()) > 0);
         });
 
+    [Theory]
+    [InlineData(Durability.Os)]
+    [InlineData(Durability.Fsync)]
+    public void A_plain_write_that_arrives_alone_is_answered_alone_and_as_its_disk_has_taken_it(Durability durability) =>
+        TestCluster.Run(async cluster =>
+        {
+            Assert.IsType<PeerReply.Stored>(await SendAsync(Store(cluster, "k")));
+            Assert.Equal("v", await cluster.ReadAsync(1, "k", r: 3));
+            Assert.IsType<PeerReply.Failed>(await SendAsync(Store(cluster, "l") with { Container = new byte[3] }));
+            cluster.Nodes[1].Store.Rule = static _ => StoreWrite.Full;
+            Assert.Equal(StoreWrite.Full, Assert.IsType<PeerReply.Refused>(await SendAsync(Store(cluster, "m"))).Reason);
+
+            ValueTask<PeerReply> SendAsync(PeerRequest.StorePlain write) =>
+                cluster
+                    .Nodes[0]
+                    .Network.CallAsync(
+                        cluster.Nodes[1].Id,
+                        cluster.Nodes[0].Engine.Snapshot.Epoch,
+                        write with
+                        {
+                            Durability = durability,
+                        },
+                        Deadline.After(TimeSpan.FromSeconds(1), cluster.Time),
+                        CancellationToken.None
+                    );
+        });
+
     private static PeerRequest.StorePlain Store(TestCluster cluster, Key key, Guid? request = null)
     {
         var dot = new Dot(new ActorId(cluster.Nodes[0].Id, 1), HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow())));
