@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
@@ -25,10 +27,9 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
 
     private const int PartBits = 6;
 
-    // Guards the three fields below.
+    // Guards changes of the two fields below.
     private readonly Lock _lock = new();
-    private readonly ulong[] _sweepableAt = new ulong[Slot.Count];
-    private readonly ulong[] _parts = new ulong[Slot.Count];
+    private readonly Noted[] _noted = new Noted[Slot.Count];
     private readonly SlotSet _any = new(); // slots with noted parts
 
     /// <summary>Returns the first and the last hash of the keys in a part of a slot.</summary>
@@ -120,12 +121,27 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     /// <summary>Notes that something in these parts, a bit each, may be swept once the floor has reached <paramref name="at"/>.</summary>
     public void Note(Slot slot, ulong parts, HybridTime at)
     {
+        // Most notes add nothing, and need no lock. The parts are read first and written last, so the floor that is read is not stale.
+        ref var noted = ref _noted[slot.Index];
+        if ((Volatile.Read(ref noted.Parts) & parts) == parts && Volatile.Read(ref noted.SweepableAt) <= at.Value)
+        {
+            return;
+        }
+
         lock (_lock)
         {
-            var present = _parts[slot.Index] == 0 ? ulong.MaxValue : _sweepableAt[slot.Index];
-            _sweepableAt[slot.Index] = Math.Min(present, at.Value);
+            Volatile.Write(ref noted.SweepableAt, Math.Min(noted.Parts == 0 ? ulong.MaxValue : noted.SweepableAt, at.Value));
             _any.Add(slot);
-            _parts[slot.Index] |= parts;
+            Volatile.Write(ref noted.Parts, noted.Parts | parts);
+        }
+    }
+
+    /// <summary>Begins to fetch the notes of a slot into the processor's cache, where .NET has an instruction for that.</summary>
+    public unsafe void Prefetch(Slot slot)
+    {
+        if (Sse.IsSupported)
+        {
+            Sse.Prefetch0(Unsafe.AsPointer(ref _noted[slot.Index])); // harmless if the collector moves the array
         }
     }
 
@@ -148,7 +164,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         {
             foreach (var slot in _any.Slots())
             {
-                if (_sweepableAt[slot.Index] <= floor.Value)
+                if (_noted[slot.Index].SweepableAt <= floor.Value)
                 {
                     return true;
                 }
@@ -163,7 +179,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     {
         lock (_lock)
         {
-            return _parts[slot.Index] != 0 && _sweepableAt[slot.Index] <= floor.Value;
+            return _noted[slot.Index].Parts != 0 && _noted[slot.Index].SweepableAt <= floor.Value;
         }
     }
 
@@ -174,10 +190,8 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     {
         lock (_lock)
         {
-            var parts = _parts[slot.Index];
             _any.Remove(slot);
-            _parts[slot.Index] = 0;
-            return parts;
+            return Interlocked.Exchange(ref _noted[slot.Index].Parts, 0);
         }
     }
 
@@ -193,5 +207,11 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         }
 
         return false;
+    }
+
+    private struct Noted
+    {
+        public ulong Parts;
+        public ulong SweepableAt; // stale while there are no parts
     }
 }

@@ -24,8 +24,8 @@ internal static class FloorMutations
             "A tombstone is purged, and a context stripped, without the floor of the slot having passed it.",
             new Edit(
                 Untidy,
-                "return _parts[slot.Index] != 0 && _sweepableAt[slot.Index] <= floor.Value;",
-                "return _parts[slot.Index] != 0 && (IsPlanted || _sweepableAt[slot.Index] <= floor.Value);"
+                "Parts != 0 && _noted[slot.Index].SweepableAt <= floor.Value;",
+                "Parts != 0 && (IsPlanted || _noted[slot.Index].SweepableAt <= floor.Value);"
             ),
             new Edit(Sweeper, "            if (sweepableAt > floors[slot])", "            if (sweepableAt > floors[slot] && !IsPlanted)"),
             new Edit(
