@@ -1,6 +1,4 @@
 using System.Globalization;
-using Toystore.Cli;
-using Toystore.Cli.Bench;
 
 namespace Toystore.Benchmarks;
 
@@ -43,13 +41,8 @@ internal static class RedisComparison
             {
                 var before = await AllocatedAsync(cluster);
                 var line = await CompareAsync(rounds, load, contenders, keys);
-                var allocated = (await AllocatedAsync(cluster) - before) / rounds / load.Requests;
+                var allocated = (await AllocatedAsync(cluster) - before) / (rounds + 1) / load.Requests;
                 await output.WriteLineAsync($"{line} | Toystore allocates {allocated} B");
-            }
-
-            if (setting.Nodes > 1)
-            {
-                await CompareLatenciesAsync(output, rounds, contenders);
             }
         }
 
@@ -62,73 +55,18 @@ internal static class RedisComparison
             .EnumerateArray()
             .Sum(static member => member.GetProperty("node").GetProperty("allocatedBytes").GetInt64());
 
-    // An open loop, which counts the time that a request has to wait before it is sent as well. The rivals get the same rate: their
-    // percentiles show how much of the delay is the machine's.
-    private static async Task CompareLatenciesAsync(TextWriter output, int rounds, Contender[] contenders)
-    {
-        var found = Array.ConvertAll(contenders, static _ => new List<BenchReport>());
-        for (var round = -1; round < rounds; round++) // the first one compiles their code
-        {
-            var rate = (await BenchAsync(contenders[0], rate: null)).OperationsPerSecond / 2;
-            foreach (var (contender, reports) in contenders.Zip(found))
-            {
-                var report = await BenchAsync(contender, rate);
-                reports.AddRange(round < 0 ? [] : [report]);
-            }
-        }
-
-        foreach (var (contender, reports) in contenders.Zip(found))
-        {
-            var rate = BenchCluster.Median(reports.Select(static report => report.Rate!.Value));
-            var (reads, writes) = (reports.ConvertAll(static report => report.Reads!), reports.ConvertAll(static report => report.Writes!));
-            await output.WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"  {contender.Name} at half of Toystore's highest rate, {rate:N0}/s: GET {Describe(reads)}; SET {Describe(writes)}"
-                )
-            );
-        }
-    }
-
-    private static async Task<BenchReport> BenchAsync(Contender contender, double? rate)
-    {
-        var options = new BenchOptions
-        {
-            Nodes = [new NodeAddress("127.0.0.1", contender.Port)],
-            Redis = true,
-            Connections = 50,
-            Rate = rate,
-            Warmup = TimeSpan.FromSeconds(1),
-            Duration = TimeSpan.FromSeconds(4),
-        };
-        var (report, problem) = await new BenchRun(options, static _ => default, TimeProvider.System).RunAsync(static _ => { }, default);
-        return report is { Failed: 0 } ? report : throw new InvalidOperationException($"Requests to {contender.Name} failed. {problem}");
-    }
-
-    private static string Describe(List<Latencies> rounds)
-    {
-        var (middle, tails) = (
-            BenchCluster.Median(rounds.Select(static one => one.P50 / 1000)),
-            rounds.ConvertAll(static one => one.P99 / 1000)
-        );
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"p50 {middle:0.00} ms, p99 {BenchCluster.Median(tails):0.0} ms ({tails.Min():0.0}-{tails.Max():0.0})"
-        );
-    }
-
     /// <summary>Runs a load on all contenders in turn, and returns a line with the first against the others.</summary>
     public static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
     {
         var found = contenders.Select(static _ => new List<(double Rate, double Microseconds)>()).ToList();
-        for (var round = 0; round < rounds; round++)
+        for (var round = -1; round < rounds; round++) // in the first one they still compile their code
         {
             foreach (var (contender, figures) in contenders.Zip(found))
             {
                 await load.PrepareAsync(contender.Port);
                 var before = contender.Processor();
                 var rate = await load.RunAsync(contender.Port, keys);
-                figures.Add((rate, (contender.Processor() - before).TotalMicroseconds / load.Requests));
+                figures.AddRange(round < 0 ? [] : [(rate, (contender.Processor() - before).TotalMicroseconds / load.Requests)]);
             }
         }
 

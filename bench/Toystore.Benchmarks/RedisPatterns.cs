@@ -42,7 +42,6 @@ internal static class RedisPatterns
         Contender[] contenders = [new("Toystore", cluster.RedisPortOf(1), () => cluster.Processor), .. rivals.Contenders];
         foreach (var load in Loads)
         {
-            _ = await RedisComparison.CompareAsync(rounds, load, contenders, Keys); // compiles their code
             await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
         }
 

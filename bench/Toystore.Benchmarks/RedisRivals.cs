@@ -7,7 +7,7 @@ namespace Toystore.Benchmarks;
 /// <summary>
 /// <c>redis-server</c>, and Garnet with its log if that is wanted, as processes of this machine. Dispose it: it kills what it started.
 /// </summary>
-/// <param name="port">The port of the first; the second has the next one.</param>
+/// <param name="port">The port of Redis; Garnet and the replicas have the next ones.</param>
 /// <param name="syncs">When Redis syncs its log: its <c>appendfsync</c>, or <c>no</c> for no log at all.</param>
 /// <param name="withGarnet">True to start Garnet, too.</param>
 internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAsyncDisposable
@@ -21,8 +21,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
     /// <summary>Starts them, and waits until they answer.</summary>
     public async Task StartAsync(TextWriter output)
     {
-        string[] log = syncs == "no" ? ["--appendonly", "no"] : ["--appendonly", "yes", "--appendfsync", syncs];
-        await StartAsync($"Redis ({syncs})", port, "redis-server", ["--port", $"{port}", "--save", "", "--dir", _folder, .. log]);
+        await StartRedisAsync($"Redis ({syncs})", port);
         if (!withGarnet)
         {
             return;
@@ -40,6 +39,15 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
     }
 
+    /// <summary>Starts replicas of Redis, which need some seconds until they follow it.</summary>
+    public async Task StartReplicasAsync(int count)
+    {
+        for (var replica = 1; replica <= count; replica++)
+        {
+            await StartRedisAsync($"replica {replica}", port + 1 + replica, "--replicaof", "127.0.0.1", $"{port}");
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -51,6 +59,13 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
 
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private Task StartRedisAsync(string name, int at, params string[] words)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(_folder, $"{at}")).FullName;
+        string[] log = syncs == "no" ? ["--appendonly", "no"] : ["--appendonly", "yes", "--appendfsync", syncs];
+        return StartAsync(name, at, "redis-server", ["--port", $"{at}", "--save", "", "--dir", folder, .. log, .. words]);
     }
 
     private async Task StartAsync(string name, int at, string program, string[] words)
