@@ -133,7 +133,7 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
             return false;
         }
 
-        if (frame.Type.IsIdempotent() && wire.Happens(wire.Duplication))
+        if (frame.Type.IsIdempotent() && wire.Happens(wire.Duplication) && !FrameTypes.HasManyWrites(bytes))
         {
             network.Trace.Note(wire.Name, $"#{number} doubled {frame}");
             Straggle(bytes, frame);

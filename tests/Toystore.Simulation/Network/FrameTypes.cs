@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Toystore.Core;
 using Toystore.Node.Peers.Messages;
@@ -37,4 +38,14 @@ internal static class FrameTypes
     public static bool IsIdempotent(this FrameType type) =>
         type is not (FrameType.CoordinateWrite or FrameType.RunJobs or FrameType.Store or FrameType.StorePlain or FrameType.StoreTogether)
         && !type.IsOfConnection();
+
+    /// <summary>True if a frame has many requests that are writes, so that it must not arrive twice, whatever its type says.</summary>
+    public static bool HasManyWrites(ReadOnlyMemory<byte> frame)
+    {
+        var bytes = new ReadOnlySequence<byte>(frame);
+        return FrameDecoder.TryTake(ref bytes, frame.Length, out var header, out var payload, out _)
+            && header.Type == FrameType.AskMany
+            && FrameDecoder.Request(header.Type, payload) is PeerRequest.Many(var each)
+            && !Array.TrueForAll(each, static request => request.Type.IsIdempotent());
+    }
 }

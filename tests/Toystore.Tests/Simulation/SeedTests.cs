@@ -229,6 +229,10 @@ public sealed class SeedTests
     [InlineData(11_757_793)]
     public void A_new_owner_and_a_stand_in_cannot_know_the_last_write_of_the_old_owner(ulong seed) => Assert.Null(Replay.Failure(seed));
 
+    [Fact]
+    public void A_link_that_doubles_frames_does_not_double_writes_that_are_forwarded_together() =>
+        Assert.Null(Replay.Failure(11_772_315, [1, 2]));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
