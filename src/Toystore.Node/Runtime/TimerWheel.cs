@@ -32,7 +32,9 @@ internal sealed class TimerWheel : IDisposable
     private readonly Lock _lock = new();
     private readonly WheelEntry?[] _heads = new WheelEntry?[Buckets];
     private readonly TimeProvider _time;
+#pragma warning disable CA2213 // a timer that is not armed holds nothing
     private readonly ITimer _timer;
+#pragma warning restore CA2213
     private readonly long _ticksPerTick;
     private long _tick;
     private long _armedFor = long.MaxValue;
@@ -91,8 +93,20 @@ internal sealed class TimerWheel : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
+    /// <summary>
+    /// Disarms the timer if no entry waits. Entries that wait, or come later, are still woken: a request that outlives its node has to end.
+    /// </summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            if (_count == 0)
+            {
+                _armedFor = long.MaxValue;
+                _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
 
     private void Turn()
     {

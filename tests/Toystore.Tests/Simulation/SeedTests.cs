@@ -233,6 +233,9 @@ public sealed class SeedTests
     public void A_link_that_doubles_frames_does_not_double_writes_that_are_forwarded_together() =>
         Assert.Null(Replay.Failure(11_772_315, [1, 2]));
 
+    [Fact]
+    public void A_request_that_waits_at_a_node_which_has_left_ends_in_its_time() => Assert.Null(Replay.Failure(11_774_290, []));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));

@@ -41,6 +41,31 @@ public sealed class TimerWheelTests
         Assert.InRange(Assert.Single(entry.Woken), now, now + Tick.Ticks);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_entry_is_woken_although_the_wheel_was_disposed_of(bool isLater)
+    {
+        var time = new ManualTime();
+        var (wheel, entry) = (new TimerWheel(time), new Entry(time));
+        var due = Deadline.After(TimeSpan.FromSeconds(1), time);
+        wheel.Schedule(entry, due);
+        if (isLater)
+        {
+            wheel.Cancel(entry);
+            wheel.Dispose();
+            Assert.False(time.FireNext());
+            wheel.Schedule(entry, due);
+        }
+        else
+        {
+            wheel.Dispose();
+        }
+
+        Drain(time);
+        Assert.InRange(Assert.Single(entry.Woken), due.Timestamp, due.Timestamp + Tick.Ticks);
+    }
+
     [Fact]
     public void An_entry_that_was_cancelled_does_not_wake_and_no_timer_stays_armed_for_ever()
     {
