@@ -180,7 +180,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         var write = new ClientWrite(value, seen, isLastWrite, options.RequestId, default);
         var covering = AskedBefore(quorums, options.W);
-        if (isLastWrite && covering == 1)
+        var isMoving = cluster.PositionOfSelf(slot) >= 0 && cluster.PositionToRead(slot) < 0; // its own copy then counts as no answer
+        if (isLastWrite && covering == 1 && !isMoving)
         {
             // A stand-in does not know what the owners hold. If one can be reached after all, it may object.
             request = request with { MayBeOutdone = cluster.PositionToRead(slot) < 0 };

@@ -236,6 +236,9 @@ public sealed class SeedTests
     [Fact]
     public void A_request_that_waits_at_a_node_which_has_left_ends_in_its_time() => Assert.Null(Replay.Failure(11_774_290, []));
 
+    [Fact]
+    public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() => Assert.Null(Replay.Failure(11_784_684, []));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
