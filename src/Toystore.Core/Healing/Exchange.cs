@@ -98,13 +98,13 @@ public sealed partial class Exchange
         Go<Func<IReadOnlyList<Container?>, ExchangeStep>>(now)(results);
 
     /// <summary>
-    /// Ends the exchange early, whatever it waits for: the other node cannot be reached, or more urgent work is due. Results so far hold,
-    /// but the other node has not been told of them.
+    /// Ends the exchange early, whatever it waits for: the other node cannot be reached, or more urgent work is due. Slots whose hashes
+    /// were equal stay settled, but the other node has not been told. Slots under repair are not settled: their last step may be in flight.
     /// </summary>
     public ExchangeResult Stop(string why)
     {
         _awaited = null;
-        return Conclude(why);
+        return Break(why).Result;
     }
 
     private ExchangeStep.Ask Ask(ExchangeRequest request, Func<ExchangeAnswer, ExchangeStep?> then)

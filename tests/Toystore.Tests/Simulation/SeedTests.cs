@@ -239,6 +239,10 @@ public sealed class SeedTests
     [Fact]
     public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() => Assert.Null(Replay.Failure(11_784_684, []));
 
+    [Fact]
+    public void An_exchange_that_stops_between_listing_and_fetching_settles_no_slot_that_differs() =>
+        Assert.Null(Replay.Failure(1_760_014));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
