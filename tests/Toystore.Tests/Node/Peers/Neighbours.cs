@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.EndToEnd.Processes;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
@@ -78,13 +79,8 @@ internal sealed class Neighbours : IAsyncDisposable
 
     public static PeerReply DigestOf(char first) => new PeerReply.HeldDigest(first, Unknowing: false);
 
-    /// <summary>A port on which nothing listens.</summary>
-    public static IPEndPoint FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return (IPEndPoint)socket.LocalEndPoint!;
-    }
+    /// <summary>A port on which nothing listens, and which no other test or outgoing connection is given.</summary>
+    public static IPEndPoint FreePort() => new(IPAddress.Loopback, FreePorts.Take(1)[0]);
 
     public PeerDirectory Directory(ulong fingerprint) =>
         new(
