@@ -289,17 +289,11 @@ internal sealed partial class Replica
                 (earlier.ReplacedBy, followsWrite) = (_members.Count, earlier.FollowsWrite);
             }
 
-            var sweepableAt = UntidySlots.SweepableAt(_copy);
-            if (sweepableAt is not null)
-            {
-                replica.Untidy.Prefetch(place.Slot);
-            }
-
             _turn!.InGroup = _members.Count;
             _members.Add(
                 new Member(_turn, record, isNew ? _copy.Dot : default, part)
                 {
-                    Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, sweepableAt, Restores: false),
+                    Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false),
                     FollowsWrite = followsWrite,
                 }
             );

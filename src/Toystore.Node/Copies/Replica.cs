@@ -216,8 +216,6 @@ internal sealed partial class Replica(
     private static bool ConcernsCollection(Key key, Container before, Container after) =>
         ElementKeys.Has(key.Span) || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
 
-    private UntidySlots Untidy => untidy;
-
     private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
 
     private readonly record struct SlotFloor(HybridTime Time, bool IsLost);

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
@@ -133,15 +131,6 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
             Volatile.Write(ref noted.SweepableAt, Math.Min(noted.Parts == 0 ? ulong.MaxValue : noted.SweepableAt, at.Value));
             _any.Add(slot);
             Volatile.Write(ref noted.Parts, noted.Parts | parts);
-        }
-    }
-
-    /// <summary>Begins to fetch the notes of a slot into the processor's cache, where .NET has an instruction for that.</summary>
-    public unsafe void Prefetch(Slot slot)
-    {
-        if (Sse.IsSupported)
-        {
-            Sse.Prefetch0(Unsafe.AsPointer(ref _noted[slot.Index])); // harmless if the collector moves the array
         }
     }
 
