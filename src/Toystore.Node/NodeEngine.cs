@@ -233,7 +233,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         await _seams.Network.DisposeAsync();
         await _copies.Life.CloseAsync();
         await _seams.Store.DisposeAsync();
-        _basis.Wheel.Dispose();
+        _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();
     }
 

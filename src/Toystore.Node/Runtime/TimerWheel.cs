@@ -17,7 +17,7 @@ internal abstract class WheelEntry
 /// entries wait; the precision is <see cref="TickMilliseconds"/>. A hashed wheel (Varghese and Lauck 1987): an entry further ahead than one
 /// turn of the wheel is looked at again in each turn.
 /// </summary>
-internal sealed class TimerWheel : IDisposable
+internal sealed class TimerWheel
 {
     /// <summary>The precision, in milliseconds: an entry is never woken early, and up to this much late.</summary>
     public const int TickMilliseconds = 2;
@@ -32,9 +32,7 @@ internal sealed class TimerWheel : IDisposable
     private readonly Lock _lock = new();
     private readonly WheelEntry?[] _heads = new WheelEntry?[Buckets];
     private readonly TimeProvider _time;
-#pragma warning disable CA2213 // a timer that is not armed holds nothing
-    private readonly ITimer _timer;
-#pragma warning restore CA2213
+    private readonly ITimer _timer; // never disposed of: it holds nothing unless it is armed
     private readonly long _ticksPerTick;
     private long _tick;
     private long _armedFor = long.MaxValue;
@@ -96,7 +94,7 @@ internal sealed class TimerWheel : IDisposable
     /// <summary>
     /// Disarms the timer if no entry waits. Entries that wait, or come later, are still woken: a request that outlives its node has to end.
     /// </summary>
-    public void Dispose()
+    public void DisarmIfIdle()
     {
         lock (_lock)
         {

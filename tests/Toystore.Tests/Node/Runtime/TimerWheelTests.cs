@@ -19,7 +19,7 @@ public sealed class TimerWheelTests
     public void An_entry_wakes_never_early_and_at_most_a_tick_late(double milliseconds)
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         time.Skip(TimeSpan.FromTicks(12_345));
         var entry = new Entry(time);
         var due = time.GetTimestamp() + TimeSpan.FromMilliseconds(milliseconds).Ticks;
@@ -33,7 +33,7 @@ public sealed class TimerWheelTests
     public void A_deadline_that_has_passed_wakes_at_the_next_tick()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         var entry = new Entry(time);
         wheel.Schedule(entry, new Deadline(time.GetTimestamp() - TimeSpan.TicksPerMinute));
         var now = time.GetTimestamp();
@@ -44,7 +44,7 @@ public sealed class TimerWheelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_entry_is_woken_although_the_wheel_was_disposed_of(bool isLater)
+    public void An_entry_is_woken_although_its_node_has_stopped(bool isLater)
     {
         var time = new ManualTime();
         var (wheel, entry) = (new TimerWheel(time), new Entry(time));
@@ -53,13 +53,13 @@ public sealed class TimerWheelTests
         if (isLater)
         {
             wheel.Cancel(entry);
-            wheel.Dispose();
+            wheel.DisarmIfIdle();
             Assert.False(time.FireNext());
             wheel.Schedule(entry, due);
         }
         else
         {
-            wheel.Dispose();
+            wheel.DisarmIfIdle();
         }
 
         Drain(time);
@@ -70,7 +70,7 @@ public sealed class TimerWheelTests
     public void An_entry_that_was_cancelled_does_not_wake_and_no_timer_stays_armed_for_ever()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         var entry = new Entry(time);
         wheel.Schedule(entry, Deadline.After(TimeSpan.FromSeconds(1), time));
         wheel.Cancel(entry);
@@ -83,16 +83,17 @@ public sealed class TimerWheelTests
     [Fact]
     public void A_deadline_may_be_later_than_a_timer_of_the_system_can_wait()
     {
-        using var wheel = new TimerWheel(TimeProvider.System);
-        wheel.Schedule(new Entry(new ManualTime()), Deadline.After(TimeSpan.FromDays(400), TimeProvider.System));
-        Assert.Equal(1, wheel.Count);
+        var (wheel, entry) = (new TimerWheel(TimeProvider.System), new Entry(new ManualTime()));
+        wheel.Schedule(entry, Deadline.After(TimeSpan.FromDays(400), TimeProvider.System));
+        Assert.True(wheel.Cancel(entry));
+        wheel.DisarmIfIdle();
     }
 
     [Fact]
     public void Scheduling_again_moves_the_moment_either_way()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         Entry later = new(time),
             sooner = new(time);
         var now = time.GetTimestamp();
@@ -117,7 +118,7 @@ public sealed class TimerWheelTests
     public void An_entry_can_schedule_itself_again_when_it_wakes()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         var entry = new Entry(time);
         entry.OnWake = () =>
         {
@@ -143,7 +144,7 @@ public sealed class TimerWheelTests
     public void An_entry_that_another_one_cancels_at_the_same_moment_does_not_wake_after_that()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         Entry one = new(time),
             other = new(time);
         one.OnWake = () => wheel.Cancel(other);
@@ -158,7 +159,7 @@ public sealed class TimerWheelTests
     public void After_a_machine_was_suspended_everything_due_wakes_once()
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         var entries = Enumerable.Range(0, 50).Select(_ => new Entry(time)).ToList();
         for (var i = 0; i < 50; i++)
         {
@@ -176,7 +177,7 @@ public sealed class TimerWheelTests
     public void Ten_thousand_random_entries_behave_as_a_sorted_list_would(int seed)
     {
         var time = new ManualTime();
-        using var wheel = new TimerWheel(time);
+        var wheel = new TimerWheel(time);
         var random = new Random(seed);
         var entries = new List<(Entry Entry, long Due)>();
         var cancelled = new HashSet<Entry>();
