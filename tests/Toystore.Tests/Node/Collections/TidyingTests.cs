@@ -1,3 +1,5 @@
+using Toystore.Core.Versions;
+using Toystore.Storage;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
 namespace Toystore.Tests.Node.Collections;
@@ -23,6 +25,28 @@ public sealed class TidyingTests
                     Assert.Equal("1", await cluster.AskAsync(1, end == "del" ? "del {t}" : "expire {t} 1"));
                 }
 
+                await cluster.PassAsync(600_000);
+                Assert.Equal((0, 0, 0), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            }
+        );
+
+    [Fact]
+    public void A_delete_frees_the_values_while_a_member_is_down_and_keeps_their_tombstones_until_it_is_back() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "hset {t} a 1 b 2");
+                await cluster.PassAsync(10);
+                cluster.Crash(owners[2]);
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "del {t}"));
+                await cluster.PassAsync(600_000);
+                foreach (var owner in owners[..2])
+                {
+                    Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owner), out var removed, out _));
+                    Assert.Equal(ValueKind.Tombstone, Assert.Single(removed.Siblings.ToArray()).Kind);
+                }
+
+                await cluster.StartAsync(owners[2]);
                 await cluster.PassAsync(600_000);
                 Assert.Equal((0, 0, 0), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
             }
