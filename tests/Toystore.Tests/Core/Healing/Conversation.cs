@@ -25,6 +25,9 @@ internal sealed class Conversation(PureReplica left, PureReplica right)
     /// <summary>Hears every question with its answer.</summary>
     public Action<ExchangeRequest, ExchangeAnswer> Heard { get; init; } = (_, _) => { };
 
+    /// <summary>The number of steps that are carried out; the exchange is stopped while it waits for the next one.</summary>
+    public int StepsMax { get; init; } = int.MaxValue;
+
     public long Bytes { get; private set; }
 
     public int Messages { get; private set; }
@@ -39,8 +42,13 @@ internal sealed class Conversation(PureReplica left, PureReplica right)
         var exchange = new Exchange(left.Trees, Slots, left.Ticket, Limits, Random, Manner);
         var now = new Instant(1);
         var step = exchange.Begin(now);
-        while (step is not ExchangeStep.Done)
+        for (var steps = 0; step is not ExchangeStep.Done; steps++)
         {
+            if (steps == StepsMax)
+            {
+                return exchange.Stop("the other node is gone");
+            }
+
             Meanwhile(step);
             now = new Instant(now.Ticks + 1);
             step = step switch

@@ -536,6 +536,25 @@ public sealed class ExchangeTests
     }
 
     [Fact]
+    public void An_exchange_settles_no_slot_that_still_differs_at_whichever_step_it_is_stopped()
+    {
+        for (var (steps, isOver) = (0, false); !isOver; steps++)
+        {
+            var (left, right) = Alike(100);
+            left.Put("key-1");
+            right.Put("key-2");
+            var result = new Conversation(left, right) { StepsMax = steps }.Run();
+            isOver = result.Problem is null;
+            foreach (var key in (Key[])["key-1", "key-2"])
+            {
+                var isSettled = result.Settled.Contains(Slot.Of(key));
+                Assert.False(isSettled && left.Get(key).Digest != right.Get(key).Digest, $"{key} is settled after {steps} steps.");
+                Assert.True(isSettled || !isOver);
+            }
+        }
+    }
+
+    [Fact]
     public void A_verdict_says_when_what_it_rests_on_was_read()
     {
         var (left, right) = Alike(100);
