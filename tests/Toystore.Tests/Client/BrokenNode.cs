@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Toystore.EndToEnd.Processes;
 
 namespace Toystore.Tests.Client;
 
@@ -24,12 +25,8 @@ internal sealed class BrokenNode : IDisposable
     /// <summary>Completes when the first request has arrived.</summary>
     public TaskCompletionSource Arrived { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>An address where nobody listens.</summary>
-    public static Uri Nobody()
-    {
-        using var gone = new BrokenNode();
-        return gone.Address;
-    }
+    /// <summary>An address where nobody listens, and which no other test or outgoing connection is given.</summary>
+    public static Uri Nobody() => new($"http://127.0.0.1:{FreePorts.Take(1)[0]}");
 
     public void Dispose()
     {
