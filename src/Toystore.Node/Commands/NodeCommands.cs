@@ -32,6 +32,9 @@ internal static class NodeCommands
     /// </summary>
     public const string Settle = "toy.settle";
 
+    /// <summary>The command <c>toy.drop key</c>: <c>DEL</c> of a collection. Any other key stays as it is.</summary>
+    public const string Drop = "toy.drop";
+
     /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as a step.</summary>
     public const string Take = "toy.take";
 
@@ -49,6 +52,9 @@ internal static class NodeCommands
                         },
                         Reads(Await, 3, VersionOf),
                         Steps(Settle, 2, SettleHead),
+                        Merges(Drop, 2, static (keys, request) =>
+                            Reply.Of(request.Key(1) is var key && keys.TypeOf(key) > KeyType.String && keys.Delete(key))
+                        ),
                         Steps(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),

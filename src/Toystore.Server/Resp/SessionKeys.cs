@@ -86,6 +86,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
         {
             (null, null) => Reply.Zero,
             (_, var problem) when problem == Errors.WrongType => await owners.RunAsync(Words.Of("del", key)),
+            (_, var problem) when IsUnavailable(problem) => await DeleteUnreadAsync(key),
             _ => await SetAsync(key, null) ?? Reply.One,
         };
 
@@ -94,9 +95,15 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     {
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
-        return problem == Errors.WrongType || (IsUnavailable(problem) && (await GetAsync(key)).Problem == Errors.WrongType)
-            ? await owners.RunAsync(NodeCommands.ToExpire(key, expire))
-            : problem ?? Reply.Of(result!.IsChanged);
+        var found = IsUnavailable(problem) ? (await GetAsync(key)).Problem : problem;
+        if (found != Errors.WrongType && !IsUnavailable(found))
+        {
+            return problem ?? Reply.Of(result!.IsChanged);
+        }
+
+        // If the read has failed too, a 0 may only mean that the nearest member does not have the key.
+        var reply = await owners.RunAsync(NodeCommands.ToExpire(key, expire));
+        return found == Errors.WrongType || reply == Reply.One || IsUnknown(reply) ? reply : problem!;
     }
 
     /// <inheritdoc/>
@@ -133,8 +140,19 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     private static bool IsUnavailable(Reply? problem) =>
         problem is Reply.Error(var text) && text.StartsWith("CLUSTERDOWN", StringComparison.Ordinal);
 
+    private static bool IsUnknown(Reply reply) => reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal);
+
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         new($"UNKNOWN The new key is written, and the old one may still be there: {failure.Text}");
+
+    // Too few members say what the key holds, but the nearest one may have a collection. A plain delete would leave its elements, and a
+    // write on the other side of a partition would show them all again.
+    private async ValueTask<Reply> DeleteUnreadAsync(Key key)
+    {
+        var dropped = await owners.RunAsync(Words.Of(NodeCommands.Drop, key));
+        var failure = dropped == Reply.One ? null : await SetAsync(key, null);
+        return failure is not null && IsUnknown(dropped) ? dropped : failure ?? Reply.One;
+    }
 
     // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a
     // write which has come between is not lost.

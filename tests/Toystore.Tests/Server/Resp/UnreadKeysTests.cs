@@ -1,0 +1,95 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Storage;
+using Toystore.Tests.Client;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Server.Resp;
+
+/// <summary>Commands for any type of key, at a node that owns none of them, while one owner is left: too few for a read.</summary>
+public sealed class UnreadKeysTests : IAsyncLifetime
+{
+    private readonly List<ToystoreNode> _nodes = [];
+    private RespServer _server = null!;
+    private string _tag = "";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        List<MemberOptions> members =
+        [
+            .. Enumerable.Range(1, 3).Select(n => new MemberOptions { Id = $"n{n}", Peer = BrokenNode.Nobody().Authority }),
+        ];
+        foreach (var member in members)
+        {
+            var options = new ToystoreOptions
+            {
+                ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a09",
+                NodeId = member.Id,
+                N = 2,
+                R = 2,
+                W = 2,
+                Timeout = TimeSpan.FromSeconds(30),
+                OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
+            };
+            members.ForEach(options.Members.Add);
+            _nodes.Add(new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
+        }
+
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
+        _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System);
+        await using var client = _server.Connect();
+        await RedisServer.UntilAsync("the nodes have started", async () => await client.AskAsync("SET first 1") == "+OK");
+        _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(tag => !_nodes[0].MayOwn(tag));
+
+        // Steps reach both owners, and no stand-in.
+        await RedisServer.UntilAsync("both owners have the keys", async () =>
+            (await client.AskAsync($"HINCRBY {_tag}hash field 1"))[0] == ':' && (await client.AskAsync($"INCR {_tag}string"))[0] == ':'
+        );
+        await _nodes[2].DisposeAsync();
+        _nodes.RemoveAt(2);
+        await RedisServer.UntilAsync("reads fail", async () =>
+            (await client.AskAsync($"GET {_tag}string")).StartsWith("-CLUSTERDOWN", StringComparison.Ordinal)
+        );
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
+
+    [Theory]
+    [InlineData("DEL")]
+    [InlineData("UNLINK")]
+    public async Task A_delete_removes_the_elements_of_a_collection_and_ends_a_string(string command)
+    {
+        await using var client = _server.Connect();
+        var field = new ElementRecords($"{_tag}hash").KeyOf(new Element("field"u8, default));
+        Assert.Equal(ValueKind.Element, (await LastWriteAsync(field)).Kind);
+        Assert.Equal(":2", await client.AskAsync($"{command} {_tag}hash {_tag}string"));
+        Assert.Equal(ValueKind.Tombstone, (await LastWriteAsync(field)).Kind);
+        Assert.Equal(ValueKind.Tombstone, (await LastWriteAsync($"{_tag}string")).Kind);
+    }
+
+    [Fact]
+    public async Task The_expiry_of_a_collection_is_changed_and_that_of_any_other_key_is_not()
+    {
+        await using var client = _server.Connect();
+        Assert.Equal(":1", await client.AskAsync($"PEXPIREAT {_tag}hash 4102444800000"));
+        Assert.Equal(new UnixTime(4102444800000), (await LastWriteAsync($"{_tag}hash")).ExpiresAt);
+        Assert.Equal(":1", await client.AskAsync($"PERSIST {_tag}hash"));
+        Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync($"EXPIRE {_tag}string 100"), StringComparison.Ordinal);
+        Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync($"EXPIRE {_tag}none 100"), StringComparison.Ordinal);
+    }
+
+    // Returns the last write of a record at the owner that is left.
+    private async Task<Sibling> LastWriteAsync(Key key)
+    {
+        var place = StoreKey.Data(key);
+        Assert.True(RecordFormat.TryDecode(place, (await _nodes[1].Records!.GetAsync(place, Cancel)).Bytes, out var container, out _));
+        return container.LastWrite!;
+    }
+}
