@@ -5,6 +5,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -96,7 +97,9 @@ internal sealed partial class Coordinator
         for (var attempt = 0; ; attempt++)
         {
             var durability = request.Options.Durability ?? parts.Limits.Durability;
-            var local = before?.Local ?? await WriteHereAsync(request, write, durability.ToStore());
+            var self = request.Cluster.PositionOfSelf(request.Slot);
+            var inPlaceOf = self < 0 ? OwnerToStandInFor(request) : -1;
+            var local = before?.Local ?? await WriteHereAsync(request, write, durability.ToStore(), inPlaceOf);
             if (local.Refusal == CopyRefusal.Overtaken && attempt == 0)
             {
                 return null;
@@ -126,10 +129,9 @@ internal sealed partial class Coordinator
                 Newest = local.Newest,
             };
             var gathering = Begin(request, store);
-            var self = request.Cluster.PositionOfSelf(request.Slot);
             if (self < 0)
             {
-                gathering.FollowInPlaceOf(FirstMember(request), local.Stored);
+                gathering.FollowInPlaceOf(inPlaceOf, local.Stored);
             }
 
             SendToOthers(request, gathering, self, before?.Answers);
@@ -298,17 +300,28 @@ internal sealed partial class Coordinator
         }
     }
 
-    // Returns the owner in whose place this node writes if it is none itself. At least one owner of every slot is still a member.
-    private static int FirstMember(CoordinatedWrite request)
+    // Returns the owner in whose place this node writes if it is none itself. An owner and its stand-in count as one copy, so that is the
+    // first one that is away, if any is. At least one owner of every slot is still a member.
+    private int OwnerToStandInFor(CoordinatedWrite request)
     {
-        var removed = request.Cluster.RemovedOf(request.Slot);
-        var owner = 0;
-        while (removed.Has(owner))
+        var owners = request.Cluster.Ring.AllOwners(request.Slot);
+        var (removed, first) = (request.Cluster.RemovedOf(request.Slot), -1);
+        for (var owner = 0; owner < owners.Length; owner++)
         {
-            owner++;
+            if (removed.Has(owner))
+            {
+                continue;
+            }
+
+            if (parts.Peers.Health(owners[owner]).State != PeerState.Up)
+            {
+                return owner;
+            }
+
+            first = first < 0 ? owner : first;
         }
 
-        return owner;
+        return first;
     }
 
     // An earlier round was stored, below a higher dot, and stays stored, whatever became of the next round.
@@ -326,16 +339,17 @@ internal sealed partial class Coordinator
     private static ContextToken? ContextOf(CoordinatedWrite request, ClientWrite write) =>
         request.Replaces ? Token(request.Cluster, request.Slot, write.Seen) : null;
 
+    // `inPlaceOf`: the owner for which this node keeps the write as a hint; -1 if it is an owner itself.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<LocalWrite> WriteHereAsync(CoordinatedWrite request, ClientWrite write, Durability durability)
+    private async ValueTask<LocalWrite> WriteHereAsync(CoordinatedWrite request, ClientWrite write, Durability durability, int inPlaceOf)
     {
         var permit = new WritePermit(parts.Time, request.Deadline);
         write = write with { Since = request.Cluster.Topology.SinceOf(request.Slot) };
         var writing =
-            request.Cluster.PositionOfSelf(request.Slot) >= 0
+            inPlaceOf < 0
                 ? parts.Replica.ApplyWriteAsync(request.Key, write, durability, permit)
                 : parts.HintStore.ApplyWriteAsync(
-                    request.Cluster.Ring.AllOwners(request.Slot)[FirstMember(request)],
+                    request.Cluster.Ring.AllOwners(request.Slot)[inPlaceOf],
                     request.Key,
                     write,
                     durability,

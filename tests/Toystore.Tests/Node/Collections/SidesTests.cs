@@ -46,6 +46,29 @@ public sealed class SidesTests
             Assert.Equal("[2 -1 0 x]", await cluster.ExecAsync(0, "get {t}", "ttl {t}", "scard {t}set", "get {t}new"));
         });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_increment_at_a_stand_in_is_done_with_whichever_owner_is_on_its_side(int reachable) =>
+        TestCluster.Run(
+            Five with
+            {
+                Set = static options => options.Policies.Add(new() { Prefix = "hits", Policy = "counters" }),
+            },
+            async cluster =>
+            {
+                var (owners, others) = Roles(cluster);
+                await cluster.PassAsync(10);
+                cluster.Part(owners[reachable], others[0]);
+                Assert.IsType<WriteOutcome.Done>(await cluster[others[0]].UpdateAsync("hits{t}", new Update.Add(5)));
+                Assert.IsType<WriteOutcome.Done>(await cluster[others[1]].UpdateAsync("hits{t}", new Update.Add(2)));
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal("7", await cluster.AskAsync(0, "get hits{t}"));
+            }
+        );
+
     [Fact]
     public void An_add_where_no_element_is_known_keeps_the_expiry() => TestCluster.Run(Five, async cluster =>
         {
