@@ -35,7 +35,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         "TRYAGAIN The node that runs the script does not know its user yet, or not any more; nothing was done."
     );
 
-    private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits);
+    private readonly Keyspace _keys = new(parts.Time.GetUtcNow(), parts.Random, parts.Limits) { Until = (deadline, parts.Time) };
     private readonly HashSet<Key> _locked = [];
     private readonly Queue<(Key Key, ValueTask<StoredKey?> Opened)> _opening = new(1);
     private readonly List<(List<Reply> Replies, int Index, bool HasChanged)> _afterChange = new(1);

@@ -33,6 +33,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>The source of the chance that shows in replies (see <see cref="RestartDraws"/>).</summary>
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
 
+    /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
+    public (Deadline At, TimeProvider Time)? Until { get; init; }
+
     /// <summary>The rights that hold for the commands that scripts call; null if these may do everything.</summary>
     public Permit? Permit { get; set; }
 

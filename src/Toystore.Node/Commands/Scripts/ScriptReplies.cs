@@ -83,6 +83,9 @@ internal static class ScriptReplies
             .Replace('\r', ' ')
             .Replace('\n', ' ');
 
+    /// <summary>Returns a string as such a line, without converting the bytes that are cut off.</summary>
+    public static string Line(LuaString text) => Line(Encoding.Latin1.GetString(text.Span[..Math.Min(LineBytesMax, text.Length)]));
+
     private static Reply ReplyOf(ScriptRun run, LuaTable table, int nesting)
     {
         if ((table[Error].AsString ?? table[Ok].AsString) is { } line)

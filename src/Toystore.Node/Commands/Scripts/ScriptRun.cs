@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Text;
 using Toystore.Core.Access;
 using Toystore.Node.Commands.Scripts.Lua;
 
@@ -16,7 +17,12 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     private const int ElementSteps = 10;
     private const int ChangeBytes = 256;
     private const int BytesCopiedInStep = 16;
+    private const int NameBytesMax = 32; // more than any command has
     private const long StepsAfterGuess = 10_000_000; // a wrong guess may make a loop endless
+
+    private static readonly Reply NotHere = new Reply.Error(
+        "ERR Unknown Redis command called from script: scripts of Toystore do not have it; docs/scripts.md says which they have"
+    );
 
     // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
     private static readonly FrozenSet<string> Scanning = (
@@ -45,6 +51,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
 
     /// <summary>Runs a command whose words are strings and numbers.</summary>
     /// <exception cref="KeysNeededException">A key is not open. No script can catch this.</exception>
+    /// <exception cref="CommandException">The budget or the time is used up. No script can catch this.</exception>
     public Reply Command(ReadOnlySpan<LuaValue> values)
     {
         var words = new ReadOnlyMemory<byte>[values.Length];
@@ -64,6 +71,8 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
             ? new Reply.Error("ERR Please specify at least one argument for this redis lib call")
             : StoreCommands.Find(words[0].Span) switch
             {
+                null when Rights.Find(Encoding.Latin1.GetString(words[0].Span[..Math.Min(words[0].Length, NameBytesMax)])) is not null =>
+                    NotHere,
                 null or { Users: CommandUsers.Nodes } => new Reply.Error("ERR Unknown Redis command called from script"),
                 var command when !command.Takes(words.Length) => new Reply.Error(
                     "ERR Wrong number of args calling Redis command from script"
@@ -90,8 +99,8 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         }
 
         var text = error.Value.AsTable is { } table
-            ? table[ScriptReplies.Error].ToText(Budget)?.ToString() ?? "ERR unknown error"
-            : $"ERR {BaseLibrary.TextOf(this, error.Value)}";
+            ? ScriptReplies.Line(table[ScriptReplies.Error].ToText(Budget) ?? new LuaString("ERR unknown error"))
+            : $"ERR {ScriptReplies.Line(BaseLibrary.TextOf(this, error.Value))}";
         var place = error.Site is { } site
             ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
             : "";
@@ -122,6 +131,12 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
                 keys.NoteRefusal(right, refused, request);
                 return refused.ToScriptError(right, request);
             }
+        }
+
+        // The steps of a command are an estimate, which may be far too low.
+        if (keys.Until is var (deadline, time) && deadline.HasPassed(time))
+        {
+            throw new CommandException("TRYAGAIN The time of the script's request is up. It was ended, and has written nothing.");
         }
 
         var mark = keys.Journal.Count;

@@ -1,5 +1,6 @@
 using System.Text;
 using Toystore.Core;
+using Toystore.Node;
 using Toystore.Node.Commands;
 using Toystore.Node.Commands.Scripts;
 using Toystore.Node.Commands.Scripts.Lua;
@@ -105,7 +106,10 @@ public sealed class ScriptTests
 
     [Theory]
     [InlineData("toy.dump", "ERR Unknown Redis command called from script")]
-    [InlineData("multi", "ERR Unknown Redis command called from script")]
+    [InlineData(
+        "multi",
+        "ERR Unknown Redis command called from script: scripts of Toystore do not have it; docs/scripts.md says which they have"
+    )]
     public void Commands_of_nodes_and_of_connections_are_not_for_scripts(string command, string error) =>
         Assert.Equal(new Reply.Error(error), Eval($"return redis.pcall('{command}', 'string')"));
 
@@ -166,6 +170,32 @@ public sealed class ScriptTests
             StringComparison.Ordinal
         );
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
+    }
+
+    [Fact]
+    public void A_script_whose_time_is_up_ends_at_its_next_command_whatever_it_catches()
+    {
+        var time = new TickingTime();
+        var keys = new Keyspace(_keys.Now, _keys.Random, new KeyspaceLimits(1 << 20, 1 << 30)) { Until = (new Deadline(100), time) };
+        keys.Open(new OpenKey(KeyOf("set"), default));
+        var reply = keys.Run(Words.Of("eval", "redis.call('sadd', 'set', 'x') while true do pcall(redis.pcall, 'scard', 'set') end", 0));
+        Assert.StartsWith(
+            "TRYAGAIN The time of the script's request is up",
+            Assert.IsType<Reply.Error>(reply).Text,
+            StringComparison.Ordinal
+        );
+        Assert.InRange(time.GetTimestamp(), 100, 102);
+        Assert.Empty(keys.Journal);
+    }
+
+    [Theory]
+    [InlineData("error(('x'):rep(3e6), 0)")]
+    [InlineData("error({err = ('x'):rep(3e6)})")]
+    public void A_long_error_is_cut_before_it_is_converted(string source)
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.InRange(FailureOf(source, new Budget(long.MaxValue, 8 << 20)).Length, 64 << 10, 65 << 10);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
     }
 
     [Fact]
@@ -264,5 +294,13 @@ public sealed class ScriptTests
         thread.Start();
         thread.Join();
         return Assert.IsType<Reply.Error>(reply).Text;
+    }
+
+    // Advances by one tick each time it is read.
+    private sealed class TickingTime : TimeProvider
+    {
+        private long _now;
+
+        public override long GetTimestamp() => _now++;
     }
 }
