@@ -14,6 +14,7 @@ namespace Toystore;
 internal static class ElementJson
 {
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly string[] PageMembers = ["type", "elements", "expiresAt", "raw", "count", "next"];
 
     /// <summary>Returns a page as one line. The body of a write has no count and no next page.</summary>
     public static ReadOnlyMemory<byte> Of(ElementReadOutcome.Page page, bool isWrite = false) =>
@@ -88,21 +89,16 @@ internal static class ElementJson
         }
     }
 
-    /// <summary>Reads a page, or the body of a write; null, with the problem, if it is neither.</summary>
-    public static ElementReadOutcome.Page? ReadPage(ReadOnlyMemory<byte> bytes, out string problem) =>
+    /// <summary>Reads a page; null, with the problem, if it is none. A later release may have given it more members.</summary>
+    public static ElementReadOutcome.Page? ReadPage(ReadOnlyMemory<byte> bytes, out string problem) => Read(bytes, out problem, PageOf);
+
+    /// <summary>Reads the body of a write, which is a page without unknown members; null, with the problem, if it is none.</summary>
+    public static ElementReadOutcome.Page? ReadWrite(ReadOnlyMemory<byte> bytes, out string problem) =>
         Read(bytes, out problem, static root =>
-        {
-            var name = Needed(root, "type").GetString();
-            var type = Enum.GetValues<CollectionType>().Where(each => each.JsonName() == name).Cast<CollectionType?>().FirstOrDefault()
-                ?? throw new FormatException("The type is one of hash, set, zset, list and stream.");
-            var isRaw = Given(root, "raw")?.GetBoolean() ?? false;
-            var elements = ReadAll(Needed(root, "elements"), type, isRaw);
-            return new ElementReadOutcome.Page(type, Given(root, "count")?.GetInt64() ?? 0, elements, Given(root, "next")?.GetString())
-            {
-                ExpiresAt = Given(root, "expiresAt") is { } moment ? ReadMoment(moment) : null,
-                IsRaw = isRaw,
-            };
-        });
+            root.EnumerateObject().Select(static member => member.Name).Except(PageMembers).FirstOrDefault() is { } unknown
+                ? throw new FormatException($"'{unknown}' means nothing here; a write has type, elements, expiresAt and raw.")
+                : PageOf(root)
+        );
 
     /// <summary>Reads the body of a removal; null, with the problem, if it is none.</summary>
     public static List<ReadOnlyMemory<byte>>? ReadNames(ReadOnlyMemory<byte> bytes, out string problem) =>
@@ -141,6 +137,20 @@ internal static class ElementJson
     /// <summary>Returns a member that an object must have, within <see cref="Read"/>.</summary>
     public static JsonElement Needed(JsonElement parent, string name) =>
         Given(parent, name) ?? throw new FormatException($"'{name}' is missing.");
+
+    private static ElementReadOutcome.Page PageOf(JsonElement root)
+    {
+        var name = Needed(root, "type").GetString();
+        var type = Enum.GetValues<CollectionType>().Where(each => each.JsonName() == name).Cast<CollectionType?>().FirstOrDefault()
+            ?? throw new FormatException("The type is one of hash, set, zset, list and stream.");
+        var isRaw = Given(root, "raw")?.GetBoolean() ?? false;
+        var elements = ReadAll(Needed(root, "elements"), type, isRaw);
+        return new ElementReadOutcome.Page(type, Given(root, "count")?.GetInt64() ?? 0, elements, Given(root, "next")?.GetString())
+        {
+            ExpiresAt = Given(root, "expiresAt") is { } moment ? ReadMoment(moment) : null,
+            IsRaw = isRaw,
+        };
+    }
 
     // U+0000 is legal in JSON, but many parsers end a text there.
     private static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);

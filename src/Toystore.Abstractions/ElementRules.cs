@@ -21,7 +21,7 @@ internal static class ElementRules
     public static string WrongType(CollectionType? held) =>
         held is { } type
             ? $"The key holds a {type.Noun()}: name that type, or replace the collection."
-            : "The key holds a single value, not a collection.";
+            : "The key holds a single value, not a collection: use it as a value, or replace it by a collection.";
 
     /// <summary>Returns the problem of a read.</summary>
     public static string? Check(ElementReadOptions options) =>

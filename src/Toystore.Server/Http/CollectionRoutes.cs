@@ -190,7 +190,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
 
     // The calls to the store are never cancelled: a client that has disconnected may still want its write.
     private async ValueTask<ElementWriteOutcome> AddAsync(Key key, byte[] body, bool replaces) =>
-        ElementJson.ReadPage(body, out var problem) is { } page
+        ElementJson.ReadWrite(body, out var problem) is { } page
             ? await store.AddElementsAsync(
                 key,
                 page.Type,

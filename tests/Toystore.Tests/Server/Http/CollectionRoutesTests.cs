@@ -51,6 +51,7 @@ public sealed class CollectionRoutesTests : IDisposable
     [InlineData("POST", "", """{"type":"list","elements":[{"name":"0","value":"b"}]}""", "position")]
     [InlineData("POST", "", """{"type":"stream","elements":[{"name":"1-1"}]}""", "XADD")]
     [InlineData("PUT", "", """{"type":"set","expiresAt":"2100-01-01T00:00:00","elements":[{"name":"a"}]}""", "zone")]
+    [InlineData("POST", "", """{"type":"set","ttl":5,"elements":[{"name":"a"}]}""", "'ttl' means nothing")]
     [InlineData("PUT", "?w=3", """{"type":"set","elements":[{"name":"a"}]}""", "'w' means nothing")]
     [InlineData("DELETE", "", "", "/v1/keys/{key} deletes")]
     [InlineData("DELETE", "?name=a", """{"names":["b"]}""", "either")]
