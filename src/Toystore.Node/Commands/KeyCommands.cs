@@ -30,7 +30,7 @@ internal static class KeyCommands
             ReadsAnywhere("type", 2, TypeAsync),
             ReadsAnywhere("ttl", 2, (keys, request) => LeftAsync(keys, request, left => (left + 500) / 1000)),
             ReadsAnywhere("pttl", 2, (keys, request) => LeftAsync(keys, request, left => left)),
-            ReadsAnywhere("expiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => moment / 1000)),
+            ReadsAnywhere("expiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => (moment + 500) / 1000)),
             ReadsAnywhere("pexpiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => moment)),
             WritesAnywhere("expire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: true, isFromNow: true)),
             WritesAnywhere("pexpire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: false, isFromNow: true)),

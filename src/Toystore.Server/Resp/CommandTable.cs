@@ -51,12 +51,7 @@ internal sealed class CommandTable
         Find(request[0].Span) switch
         {
             _ when request.Problem is { } problem => (null, new Reply.Error(problem)),
-            null when Lacking.Contains(request.Text(0)) => (
-                null,
-                new Reply.Error(
-                    $"ERR unknown command '{request.Text(0)}': Toystore does not have it; docs/redis.md says what to use instead"
-                )
-            ),
+            null when Lacking.Contains(request.Text(0)) => (null, NotHere("command", request.Text(0))),
             null => (null, Errors.Unknown(request)),
             { } command when !command.Takes(request.Count) => (null, Reject(command, Errors.Arity(command.Name))),
             { } command => (command, null),
@@ -69,16 +64,33 @@ internal sealed class CommandTable
         return problem;
     }
 
+    private static Reply.Error NotHere(string kind, string name) =>
+        new($"ERR unknown {kind} '{name}': Toystore does not have it; docs/redis.md says what to use instead");
+
     private static Command WithHelp(Command command) =>
         command.Subcommands.Count == 0
             ? command
             : command with
             {
                 RunAsync = (session, request) =>
-                    request.Count == 2 && request.Is(1, "HELP"u8)
-                        ? new ValueTask<Reply>(HelpOf(command))
-                        : command.RunAsync(session, request),
+                    request.Count == 2 && request.Is(1, "HELP"u8) ? new ValueTask<Reply>(HelpOf(command))
+                    : IsUnlisted(command, request) ? RunUnlistedAsync(command, session, request)
+                    : command.RunAsync(session, request),
             };
+
+    // True for a subcommand that Redis has, and that HELP does not show.
+    private static bool IsUnlisted(Command command, RespRequest request) =>
+        request.Count > 1
+        && command.Right.For(request) != command.Right
+        && !request.Is(1, "HELP"u8)
+        && !command.Subcommands.Any(each => each.Usage.Split(' ')[0].Equals(request.Text(1), StringComparison.OrdinalIgnoreCase));
+
+    // Some commands have a reply of their own for such a subcommand.
+    private static async ValueTask<Reply> RunUnlistedAsync(Command command, RespSession session, RespRequest request)
+    {
+        var (reply, name) = (await command.RunAsync(session, request), request.Text(1));
+        return reply == Errors.Subcommand(command.Name.ToUpperInvariant(), name) ? NotHere("subcommand", name) : reply;
+    }
 
     private static Reply HelpOf(Command command) =>
         Reply.Of(

@@ -109,9 +109,17 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         session.CloseIfForbidden(); // the users may have changed since the request was checked
         try
         {
-            return Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
+            var reply = Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
                 ? await commands.WaitAsync(kept, session.Ended)
                 : problem!;
+
+            // The requests behind a wait that its client has given up never begin: it may have sent newer ones on another connection.
+            if (reply is Reply.NullArray && session.Ended.IsCompleted)
+            {
+                session.IsEnding = true;
+            }
+
+            return reply;
         }
         finally
         {

@@ -57,7 +57,7 @@ internal sealed class ServerCommands(
                     ("DOCS [<name> ...]", "Return the group of commands, and the page that describes them."),
                     ("GETKEYS <command> [<arg> ...]", "Return the keys of a request."),
                     ("INFO [<name> ...]", "Return what is known of some commands."),
-                    ("LIST", "Return the names of all commands."),
+                    ("LIST [FILTERBY (ACLCAT <category>|PATTERN <pattern>|MODULE <name>)]", "Return the names of commands."),
                 ],
             },
             new("config", -2, (_, request) => new ValueTask<Reply>(Config(request)))
@@ -215,7 +215,11 @@ internal sealed class ServerCommands(
             case "COUNT" when request.Count == 2:
                 return new Reply.Integer(commands().All.Count());
             case "LIST" when request.Count == 2:
-                return new Reply.Array([.. commands().All.Select(command => Reply.Of(command.Name))]);
+                return NamesOf(static _ => true);
+            case "LIST":
+                return request.Count == 5 && request.Is(2, "FILTERBY"u8)
+                    ? Filtered(request.Text(3).ToUpperInvariant(), request.Text(4).ToLowerInvariant())
+                    : Errors.Syntax;
             case "INFO":
                 return request.Count == 2
                     ? new Reply.Array([.. commands().All.Select(Description)])
@@ -234,6 +238,24 @@ internal sealed class ServerCommands(
                 return Errors.Subcommand("COMMAND", request.Text(1));
         }
     }
+
+    private Reply Filtered(string filter, string wanted) =>
+        filter switch
+        {
+            "ACLCAT" => NamesOf(command => command.Right.Categories.Contains(wanted)),
+            "PATTERN" => NamesOf(command => GlobPattern.Matches(Encoding.Latin1.GetBytes(wanted), Encoding.Latin1.GetBytes(command.Name))),
+            "MODULE" => Reply.Array.Empty,
+            _ => Errors.Syntax,
+        };
+
+    private Reply NamesOf(Func<Command, bool> isWanted) =>
+        Reply.Of(
+            commands()
+                .All.Where(isWanted)
+                .Select(static command => command.Name)
+                .Order(StringComparer.Ordinal)
+                .Select(static name => Reply.Of(name))
+        );
 
     // Returns the commands that follow a subcommand; all if none does.
     private IEnumerable<Command> Named(RespRequest request) =>
@@ -279,7 +301,7 @@ internal sealed class ServerCommands(
             new Reply.Array([
                 new Reply.Simple(
                     command.Writes ? "write"
-                    : command.KeyFirst > 0 || command.Store is not null ? "readonly"
+                    : command.KeyFirst > 0 || command.Store is not null || command.Right.Categories.Contains("read") ? "readonly"
                     : "fast"
                 ),
                 .. command.Waiting is null ? [] : (Reply[])[new Reply.Simple("blocking")],

@@ -199,6 +199,44 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("BLPOP empty 0", false)]
+    [InlineData("BLPOP empty 0", true)]
+    [InlineData("BZPOPMIN empty 0", false)]
+    [InlineData("XREAD BLOCK 0 STREAMS empty $", false)]
+    public async Task Requests_behind_a_wait_never_run_if_their_client_leaves_or_is_disconnected(string wait, bool isKilled)
+    {
+        await using var other = _server.Connect();
+        await using (var client = _server.Connect())
+        {
+            var id = (await client.AskAsync("CLIENT ID"))[1..];
+            await client.SendAsync($"{wait}\r\nBLPOP list 0\r\nSET n old\r\n");
+            await UntilBlockedAsync(other, 1);
+            Assert.Equal(":1; +OK", await AskAsync(other, "RPUSH list a; SET n new"));
+            if (isKilled)
+            {
+                Assert.Equal(":1", await other.AskAsync($"CLIENT KILL ID {id}"));
+            }
+            else
+            {
+                client.Leave();
+            }
+
+            await client.Served.WaitAsync(Cancel);
+        }
+
+        Assert.Equal("a; new", await AskAsync(other, "LPOP list; GET n"));
+    }
+
+    [Theory]
+    [InlineData(499, 0)]
+    [InlineData(500, 1)]
+    public async Task EXPIRETIME_rounds_to_the_nearest_second(int milliseconds, int seconds)
+    {
+        await using var client = _server.Connect();
+        Assert.Equal($":1; :410244490{seconds}", await AskAsync(client, $"PEXPIREAT n 4102444900{milliseconds}; EXPIRETIME n"));
+    }
+
+    [Theory]
     [InlineData("set", "[s]")]
     [InlineData("STRING", "[n]")]
     [InlineData("list", "[]")]
@@ -208,11 +246,46 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal($":2; [0 {keys}]", await AskAsync(client, $"SADD s a b; SCAN 0 TYPE {type}"));
     }
 
-    [Fact]
-    public async Task A_command_that_redis_has_and_toystore_lacks_names_the_page()
+    [Theory]
+    [InlineData("FCALL f 0", "docs/redis.md")]
+    [InlineData("CLIENT TRACKING ON", "docs/redis.md")]
+    [InlineData("client unblock 1", "docs/redis.md")]
+    [InlineData("MEMORY DOCTOR", "docs/redis.md")]
+    [InlineData("COMMAND GETKEYSANDFLAGS GET n", "docs/redis.md")]
+    [InlineData("EVAL redis.call('dbsize') 0", "docs/scripts.md")]
+    [InlineData("CLIENT NONSENSE", "Try CLIENT HELP")]
+    [InlineData("COMMAND COUNT 1", "Try COMMAND HELP")]
+    [InlineData("CONFIG SET a b", "toystore serve --help")]
+    public async Task A_command_that_redis_has_and_toystore_lacks_names_the_page(string request, string advice)
     {
         await using var client = _server.Connect();
-        Assert.Contains("docs/redis.md", await client.AskAsync("FCALL f 0"), StringComparison.Ordinal);
+        await client.SendAsync(string.Concat([$"*{request.Split(' ').Length}\r\n", .. request.Split(' ').Select(Bulk)]));
+        Assert.Contains(advice, await client.ReplyAsync(), StringComparison.Ordinal);
+
+        static string Bulk(string word) => $"${word.Length}\r\n{word}\r\n";
+    }
+
+    [Theory]
+    [InlineData("SCAN", "[+readonly]")]
+    [InlineData("DBSIZE", "[+readonly]")]
+    [InlineData("HGET", "[+readonly]")]
+    [InlineData("BLPOP", "[+write +blocking]")]
+    [InlineData("PING", "[+fast]")]
+    public async Task COMMAND_says_whether_a_command_only_reads(string command, string flags)
+    {
+        await using var client = _server.Connect();
+        Assert.Contains(flags, await client.AskAsync($"COMMAND INFO {command}"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("PATTERN ?PUSH", "[lpush rpush]")]
+    [InlineData("aclcat HyperLogLog", "[pfadd pfcount pfmerge]")]
+    [InlineData("MODULE search", "[]")]
+    [InlineData("COLOUR red", "-ERR syntax error")]
+    public async Task COMMAND_LIST_filters(string filter, string names)
+    {
+        await using var client = _server.Connect();
+        Assert.Equal(names, await client.AskAsync($"COMMAND LIST FILTERBY {filter}"));
     }
 
     private static Task UntilBlockedAsync(RespClient client, int clients) =>
