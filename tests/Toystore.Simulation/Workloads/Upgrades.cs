@@ -77,7 +77,7 @@ internal sealed class Upgrades(World world, Chance chance)
             }
 
             problem =
-                _isUncertain ? "nobody knows its level"
+                _isUncertain && !HasLostRegister() ? "nobody knows its level"
                 : _isRaised && world.Nodes.Any(node => node.Level < ClusterLevel.Newest) ? "a node is too old for its level"
                 : Problem();
             await world.Loop.PassAsync(Pause);
@@ -97,6 +97,12 @@ internal sealed class Upgrades(World world, Chance chance)
 
         world.EndTrouble();
     }
+
+    // Without a majority of the acceptors' disks nothing is decided until the topology is forced, which these operators do not do.
+    private bool HasLostRegister() =>
+        world.Nodes.Select(node => node.Running?.Agreement.Newest).FirstOrDefault(decree => decree is not null)?.Acceptors.ToArray()
+            is { } acceptors
+        && 2 * acceptors.Count(acceptor => world.Nodes.Exists(node => node.Id == acceptor.Node && node.HasLostDisk)) > acceptors.Length;
 
     private string? Problem()
     {

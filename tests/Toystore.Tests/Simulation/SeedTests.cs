@@ -243,6 +243,10 @@ public sealed class SeedTests
     public void An_exchange_that_stops_between_listing_and_fetching_settles_no_slot_that_differs() =>
         Assert.Null(Replay.Failure(1_760_014));
 
+    [Fact]
+    public void A_cluster_of_two_whose_only_acceptor_has_lost_its_disk_serves_although_its_level_stays_open() =>
+        Assert.Null(Replay.Failure(5_100_149, [1]));
+
     // Its link took two calls at a time, and the pause after each page doubled all the same.
     [Fact]
     public void Hints_that_get_through_a_few_at_a_time_are_all_delivered_soon() => Assert.Null(Replay.Failure(13_000_184));
