@@ -175,7 +175,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             (value, kind) = (counter, ValueKind.Counter);
         }
 
-        if (value is not null || !key.Record.Siblings.IsEmpty)
+        if (value is not null || !key.Record.Siblings.IsEmpty || key.IsUnread)
         {
             var write = new ClientWrite(value, key.Record.Context, IsLastWrite: false, RequestId: null, Above: default)
             {

@@ -32,6 +32,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True if the job may change keys.</summary>
     public bool IsWrite => Summed.IsWrite;
 
+    /// <summary>True if the job may change keys, and has no command that only reads.</summary>
+    public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
+
     /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
     public bool IsStep => Summed.IsStep;
 
@@ -70,6 +73,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     private Summary Sum()
     {
         var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, IsStrict || Watched.Count > 0, 0L);
+        var hasRead = false;
         for (var index = 0; index < Watched.Count; index++)
         {
             keys.Add(Watched[index].Key);
@@ -78,7 +82,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         for (var index = 0; index < Commands.Count; index++)
         {
             var (request, command) = (Commands[index], CommandOf(Commands[index]));
-            isWrite |= command.Writes(request);
+            var writes = command.Writes(request);
+            (isWrite, hasRead) = (isWrite || writes, hasRead || !writes);
             isStep |= command.IsStep(request);
             for (var word = 0; word < request.Count; word++)
             {
@@ -94,10 +99,10 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             }
         }
 
-        return new Summary(keys, isWrite, isStep, bytes);
+        return new Summary(keys, isWrite, hasRead, isStep, bytes);
     }
 
-    private readonly record struct Summary(List<Key> Keys, bool IsWrite, bool IsStep, long Bytes);
+    private readonly record struct Summary(List<Key> Keys, bool IsWrite, bool HasRead, bool IsStep, long Bytes);
 }
 
 /// <summary>Jobs of one slot that a node has sent together.</summary>

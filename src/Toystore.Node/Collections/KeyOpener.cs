@@ -43,7 +43,11 @@ internal sealed class KeyOpener(
         {
             cache.Remove(key);
             var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
-            return new StoredKey(key, new KeyContent(value), record, certainty) { Version = VersionOf(record, value is not null, 0) };
+            return new StoredKey(key, new KeyContent(value), record, certainty)
+            {
+                Version = VersionOf(record, value is not null, 0),
+                IsUnread = certainty == Certainty.Alone,
+            };
         }
 
         var isAlive = head.IsAlive(moment);

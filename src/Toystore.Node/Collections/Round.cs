@@ -210,7 +210,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
     {
         var needed =
             job.IsStep ? Certainty.Strict
-            : job.IsWrite ? Certainty.Alone
+            : job.OnlyWrites ? Certainty.Alone
             : Certainty.Sloppy;
         if (!TakePermitOf(job))
         {

@@ -70,7 +70,7 @@ internal sealed partial class Keyspace : IKeys
             content.Type > KeyType.String ? new Value(default, null, content.ExpiresAt) : content.String,
             now
         );
-        HasStepped |= content.Type == KeyType.String && this[key].Changes == 0;
+        HasStepped |= (content.Type == KeyType.String || this[key].IsUnread) && this[key].Changes == 0;
         if (result!.IsChanged)
         {
             Set(

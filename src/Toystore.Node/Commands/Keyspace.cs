@@ -254,11 +254,11 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public void SetString(Key key, Value value) =>
         Set(key, value.Bytes.Length > ValueBytesMax ? throw new CommandException(Errors.TooLong) : new KeyContent(value));
 
-    /// <summary>Deletes a key. Returns false if it did not exist.</summary>
+    /// <summary>Deletes a key. Returns false if it was not known to exist.</summary>
     public bool Delete(Key key)
     {
         var content = this[key].Content;
-        if (content != default)
+        if (content != default || this[key].IsUnread)
         {
             Set(key, default);
         }

@@ -25,6 +25,9 @@ internal class OpenKey(Key key, KeyContent found)
     /// <summary>True if the collection may have elements that this node does not know.</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>True if too few members have said what the key holds, so that it may have a string that this node does not know.</summary>
+    public bool IsUnread { get; init; }
+
     /// <summary>True for a copy of a key in another slot, which cannot be written.</summary>
     public bool IsForeign { get; init; }
 

@@ -101,9 +101,9 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
             return problem ?? Reply.Of(result!.IsChanged);
         }
 
-        // If the read has failed too, a 0 may only mean that the nearest member does not have the key.
+        // If the read has failed too, the nearest member may have a collection. Its refusal says less than the first one.
         var reply = await owners.RunAsync(NodeCommands.ToExpire(key, expire));
-        return found == Errors.WrongType || reply == Reply.One || IsUnknown(reply) ? reply : problem!;
+        return found == Errors.WrongType || reply is Reply.Integer || IsUnknown(reply) ? reply : problem!;
     }
 
     /// <inheritdoc/>

@@ -70,6 +70,22 @@ public sealed class SidesTests
         );
 
     [Fact]
+    public void A_side_without_a_copy_of_a_string_deletes_it_but_neither_reads_it_nor_changes_its_expiry() =>
+        TestCluster.Run(Five, async cluster =>
+        {
+            var (_, others) = Roles(cluster);
+            await cluster.AskAsync(0, "mset {t}deleted v {t}kept v");
+            await cluster.PassAsync(10);
+            cluster.Part(others);
+            Assert.Equal("0", await cluster.AskAsync(others[0], "del {t}deleted"));
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(others[0], "expire {t}kept 9000"));
+            Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(others[0], "set {t}new w", "get {t}kept"));
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal("[nil v -1 nil]", await cluster.ExecAsync(0, "get {t}deleted", "get {t}kept", "ttl {t}kept", "get {t}new"));
+        });
+
+    [Fact]
     public void An_add_where_no_element_is_known_keeps_the_expiry() => TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
