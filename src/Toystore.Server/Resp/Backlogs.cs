@@ -63,7 +63,7 @@ internal sealed class Backlogs(long bytesMax, ILogger logger)
         /// <summary>The action that closes its connection at once.</summary>
         public Action Disconnect => disconnect;
 
-        /// <summary>The most that a single reply counts for, in bytes.</summary>
+        /// <summary>The most that a single reply counts for, and that is read ahead, in bytes.</summary>
         public long OneMax { get; init; }
 
         /// <summary>The memory, in bytes; negative once it does not count any more.</summary>

@@ -5,10 +5,12 @@ using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
 
-/// <content>The memory of requests and replies that are large by the number of their parts, such as those of collections.</content>
+/// <content>The memory of requests that wait, and of those requests and replies that are large by the number of their parts.</content>
 internal sealed partial class RespConnection
 {
     private const int BytesOfItem = 48; // of memory, for the objects of an item of a reply
+
+    private static readonly TimeSpan ReadAheadAfter = TimeSpan.FromMilliseconds(200);
 
     private static readonly Reply NoTurn = new Reply.Error(
         "TRYAGAIN Other large writes were before this one, and it was not its turn in time. Send it again after a moment."
@@ -18,10 +20,32 @@ internal sealed partial class RespConnection
 
     private static bool IsJob(Command? command) => command is { IsQueued: true } or { Name: "exec" };
 
-    // Counts the request that is being read and the open transaction. Each of them counts until it begins.
+    // Waits for earlier requests. If these wait for the client to read, it may have more to send first; and if they wait for elements, only
+    // the end of its bytes shows that it has left. So after a while its bytes are read ahead.
+    private async Task ReadAheadUntilAsync(Task earlier)
+    {
+        while (!earlier.IsCompleted)
+        {
+            await earlier
+                .WaitAsync(ReadAheadAfter, time)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            while (!earlier.IsCompleted && (_isSending || session.Blocked is not null) && MayReadAhead())
+            {
+                await Task.WhenAny(earlier, _input.ReadAhead());
+                CountUnfinished();
+            }
+        }
+
+        await earlier;
+    }
+
+    private bool MayReadAhead() =>
+        session is { IsAdmitted: true, HasLeft: false } && _input.CanReadAhead && _input.KeptBytes < session.Backlog.OneMax;
+
+    // Counts the requests that were read ahead, the one that is being read, and the open transaction. Each counts until it begins.
     private void CountUnfinished()
     {
-        var bytes = _reader.BytesWithoutRoom + (session.Transaction?.Memory ?? 0);
+        var bytes = _input.KeptBytes + _reader.BytesWithoutRoom + (session.Transaction?.Memory ?? 0);
         bytes = ValueRoom.IsSmall(bytes) ? 0 : bytes;
         session.Backlog.Add(bytes - _unfinishedBytes);
         _unfinishedBytes = bytes;

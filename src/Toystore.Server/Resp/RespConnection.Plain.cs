@@ -6,6 +6,9 @@ namespace Toystore.Server.Resp;
 /// <content>Plain requests, which begin and end together in batches.</content>
 internal sealed partial class RespConnection
 {
+    private const int PlainUnderwayMax = 16; // their keys may all go on alone, and a link to another node takes 4,096 calls
+
+    private readonly Queue<Task> _plainEndings = []; // of the plain requests that were queued last
     private PlainRequests _plain = new(commands, time); // begun, and to be ended before anything but the end of a round is awaited
     private readonly Stack<PlainRequests> _spares = new(); // for when these have to wait; guards itself
 
@@ -83,6 +86,12 @@ internal sealed partial class RespConnection
             }
 
             await QueueAsync(new PendingReply(default) { Plain = plain, Ended = ending });
+            _plainEndings.Enqueue(ending!);
+            if (_plainEndings.Count == PlainUnderwayMax && _plainEndings.Dequeue() is { IsCompleted: false } earliest)
+            {
+                await Task.WhenAny(earliest); // a failure is for the loop that answers
+            }
+
             return true;
         }
 

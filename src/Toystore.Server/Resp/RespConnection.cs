@@ -32,6 +32,7 @@ internal sealed partial class RespConnection(
     private const int LongBytes = 256 * 1024;
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
 
+    private readonly RequestInput _input = new(pipe.Input);
     private readonly RespReader _reader = new(bulkBytesMax);
     private readonly Claims _claims = new();
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
@@ -79,6 +80,7 @@ internal sealed partial class RespConnection(
             {
                 session.Subscriptions?.Dispose();
                 _pending.Writer.TryComplete();
+                await _input.EndAsync();
                 await answering;
             }
         }
@@ -111,16 +113,19 @@ internal sealed partial class RespConnection(
     {
         while (!session.IsEnding)
         {
-            var read = await pipe.Input.ReadAsync(CancellationToken.None);
-            var buffer = read.Buffer;
+            if (!_input.TryTakeKept())
+            {
+                _input.Take(await _input.ReadAsync());
+            }
+
             while (!session.IsEnding)
             {
-                if (session.IsAdmitted && _reader.ReadAhead(ref buffer) is { Length: > 1 } ahead)
+                if (session.IsAdmitted && _reader.ReadAhead(ref _input.Unparsed) is { Length: > 1 } ahead)
                 {
                     batches?.Prefetch(ahead);
                 }
 
-                if (_reader.Read(ref buffer, isStranger: !session.IsAdmitted) is { } request)
+                if (_reader.Read(ref _input.Unparsed, isStranger: !session.IsAdmitted) is { } request)
                 {
                     if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
                     {
@@ -144,14 +149,14 @@ internal sealed partial class RespConnection(
             }
 
             await EndPlainAsync();
-            pipe.Input.AdvanceTo(buffer.Start, buffer.End);
+            _input.Release();
             CountUnfinished();
             if (_hasAnswered)
             {
                 await SendAsync();
             }
 
-            if (read.IsCompleted || read.IsCanceled)
+            if (_input.IsOver || (_input.KeptBytes > 0 && session.HasLeft))
             {
                 return;
             }
@@ -201,7 +206,7 @@ internal sealed partial class RespConnection(
             mayBegin = !(hasWaited && session.HasLeft) && (!IsPaused(command) || await WaitAsync(command!));
         }
 
-        if (!mayBegin)
+        if (!mayBegin || session.IsEnding)
         {
             session.IsEnding = true;
             request.Dispose(); // the client is gone or was disconnected, and may have sent something newer through another connection
@@ -358,7 +363,8 @@ internal sealed partial class RespConnection(
         session.Backlog.Add(MemoryOf(pending.Request));
         Interlocked.Increment(ref _queued);
         _begun++;
-        return _pending.Writer.WriteAsync(pending, CancellationToken.None);
+        var queuing = _pending.Writer.WriteAsync(pending, CancellationToken.None);
+        return queuing.IsCompleted ? queuing : new ValueTask(ReadAheadUntilAsync(queuing.AsTask()));
     }
 
     // Sends the replies that were written here, without waiting for a client that does not read: it may have more to send first.
@@ -391,6 +397,7 @@ internal sealed partial class RespConnection(
             }
 
             await QueueAsync(new PendingReply(default) { Reached = reached });
+            await ReadAheadUntilAsync(reached.Task);
             if (!await reached.Task)
             {
                 return false;

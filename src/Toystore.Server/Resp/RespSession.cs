@@ -134,8 +134,12 @@ internal sealed class RespSession(long id, Caller first)
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>True if the connection is to be closed after its last reply.</summary>
-    public bool IsEnding { get; set; }
+    /// <summary>True if no more requests begin, and the connection is to be closed after its last reply.</summary>
+    public bool IsEnding
+    {
+        get;
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Job.IsStrict"/>).</summary>
     public bool ReadsWatched(StoreCommand command, Words request)

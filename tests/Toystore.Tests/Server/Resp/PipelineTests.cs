@@ -32,6 +32,22 @@ public sealed class PipelineTests
     }
 
     [Fact]
+    public async Task Requests_that_have_arrived_do_not_begin_once_their_client_is_disconnected()
+    {
+        await using var other = _server.Connect();
+        await using var client = _server.Connect();
+        var id = (await client.AskAsync("CLIENT ID"))[1..];
+        using (_server.Store.HoldNext())
+        {
+            await client.SendAsync("GET k\r\nSET k old\r\nSET later old\r\n");
+            Assert.Equal(":1", await other.AskAsync($"CLIENT KILL ID {id}"));
+        }
+
+        await client.Served.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(["get k"], _server.Store.TakeBegun());
+    }
+
+    [Fact]
     public async Task Reads_of_the_same_key_are_under_way_together()
     {
         await using var client = _server.Connect();

@@ -12,22 +12,28 @@ namespace Toystore.Tests.Server.Resp;
 /// </summary>
 internal sealed class RespClient : IAsyncDisposable
 {
-    private static readonly PipeOptions Inline = new(
-        readerScheduler: PipeScheduler.Inline,
-        writerScheduler: PipeScheduler.Inline,
-        pauseWriterThreshold: 0,
-        useSynchronizationContext: false
-    );
-
-    private readonly Pipe _requests = new(Inline);
+    private readonly Pipe _requests;
     private readonly Pipe _replies;
     private readonly Stream _reader;
     private readonly Task _served;
     private readonly ConnectionContext _connection;
 
-    /// <summary>A client whose network takes <paramref name="unreadBytesMax"/> bytes that it has not read; 0 for any number.</summary>
-    public RespClient(Func<ConnectionContext, Task> serve, IPAddress from, int unreadBytesMax = 0)
+    /// <summary>
+    /// A client whose network takes <paramref name="unreadBytesMax"/> bytes that it has not read, and <paramref name="unsentBytesMax"/>
+    /// that the server has not; 0 for any number.
+    /// </summary>
+    public RespClient(Func<ConnectionContext, Task> serve, IPAddress from, int unreadBytesMax = 0, int unsentBytesMax = 0)
     {
+        _requests = new Pipe(
+            new PipeOptions(
+                null,
+                PipeScheduler.Inline,
+                PipeScheduler.Inline,
+                unsentBytesMax,
+                unsentBytesMax / 2,
+                useSynchronizationContext: false
+            )
+        );
         _replies = new Pipe(
             new PipeOptions(
                 pauseWriterThreshold: unreadBytesMax,

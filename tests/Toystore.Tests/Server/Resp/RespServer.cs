@@ -56,6 +56,6 @@ internal sealed class RespServer
 
     public CommandTable Commands => _door.Commands;
 
-    public RespClient Connect(string from = "127.0.0.1", int unreadBytesMax = 0) =>
-        new(_door.OnConnectedAsync, IPAddress.Parse(from), unreadBytesMax);
+    public RespClient Connect(string from = "127.0.0.1", int unreadBytesMax = 0, int unsentBytesMax = 0) =>
+        new(_door.OnConnectedAsync, IPAddress.Parse(from), unreadBytesMax, unsentBytesMax);
 }

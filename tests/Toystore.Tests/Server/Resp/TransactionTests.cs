@@ -228,6 +228,48 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("PING", "+PONG")]
+    [InlineData("CLIENT GETNAME", "$-1")] // it runs alone
+    public async Task A_client_may_send_a_pipeline_of_any_length_before_it_reads(string between, string reply)
+    {
+        const int Rounds = 1500;
+        await using var client = _server.Connect(unreadBytesMax: 4096, unsentBytesMax: 4096);
+        var requests = string.Concat(Enumerable.Range(0, Rounds).Select(round => $"SET k {ValueOf(round)}\r\n{between}\r\nGET k\r\n"));
+        foreach (var piece in requests.Chunk(1001)) // so that lines are torn
+        {
+            await client.SendAsync(new string(piece)).WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel);
+        }
+
+        for (var round = 0; round < Rounds; round++)
+        {
+            Assert.Equal(["+OK", reply, ValueOf(round)], [await client.ReplyAsync(), await client.ReplyAsync(), await client.ReplyAsync()]);
+        }
+
+        Assert.Equal("+PONG", await client.AskAsync("PING"));
+
+        static string ValueOf(int round) => $"{round}".PadRight(300, 'v');
+    }
+
+    [Fact]
+    public async Task A_waiting_client_may_send_any_number_of_requests_which_run_when_its_wait_has_ended()
+    {
+        await using var other = _server.Connect();
+        await using var client = _server.Connect(unsentBytesMax: 4096);
+        await client.SendAsync("BLPOP list 0\r\n");
+        for (var count = 0; count < 2000; count++)
+        {
+            await client.SendAsync("INCR n\r\n").WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel);
+        }
+
+        Assert.Equal("0; :1", await AskAsync(other, "GET n; RPUSH list a"));
+        Assert.Equal("[list a]", await client.ReplyAsync());
+        for (var count = 1; count <= 2000; count++)
+        {
+            Assert.Equal($":{count}", await client.ReplyAsync());
+        }
+    }
+
+    [Theory]
     [InlineData(499, 0)]
     [InlineData(500, 1)]
     public async Task EXPIRETIME_rounds_to_the_nearest_second(int milliseconds, int seconds)
