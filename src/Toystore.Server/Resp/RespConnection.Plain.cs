@@ -17,7 +17,7 @@ internal sealed partial class RespConnection
     {
         if (
             batches is null
-            || session is not { Transaction: null, IsWatching: false, Silence: Silence.None, R: null, W: null }
+            || session is not { Transaction: null, IsWatching: false, IsEnding: false, Silence: Silence.None, R: null, W: null }
             || _isCut
             || session.IsListening
             || _plain.CommandOf(request) is not { } command

@@ -31,6 +31,7 @@ internal sealed partial class RespConnection(
     private const int FlushBytes = 64 * 1024;
     private const int LongBytes = 256 * 1024;
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
+    private static readonly Reply Closed = new Reply.Error("TRYAGAIN The connection was closed before this request began.");
 
     private readonly RequestInput _input = new(pipe.Input);
     private readonly RespReader _reader = new(bulkBytesMax);
@@ -325,7 +326,9 @@ internal sealed partial class RespConnection(
 
     // Runs a request that has waited for its client to read, or for room. Its user may have lost the right meanwhile.
     private ValueTask<Reply> RunLate(Command command, RespRequest request) =>
-        session.Caller.Refusal(command, request) is { } refusal ? new ValueTask<Reply>(refusal) : Run(command, request);
+        session.Caller.Refusal(command, request) is { } refusal ? new ValueTask<Reply>(refusal)
+        : session.IsClosed ? new ValueTask<Reply>(Closed)
+        : Run(command, request);
 
     private ValueTask<Reply> Run(Command command, RespRequest request)
     {

@@ -113,7 +113,7 @@ internal sealed class RespDoor : ConnectionHandler
             );
             session.Close = () =>
             {
-                session.IsEnding = true; // requests that have arrived must not run after whoever closes it has gone on
+                session.IsClosed = true;
                 serving.End();
                 _ = _time.CreateTimer(static it => ((ConnectionContext)it!).Abort(), connection, Patience, Timeout.InfiniteTimeSpan); // for a client that does not read
             };

@@ -134,8 +134,18 @@ internal sealed class RespSession(long id, Caller first)
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>True if no more requests begin, and the connection is to be closed after its last reply.</summary>
+    /// <summary>True if no more requests are taken, and the connection is to be closed after its last reply.</summary>
     public bool IsEnding
+    {
+        get => field || IsClosed;
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>
+    /// True once <see cref="Close"/> was called. Requests that were taken and postponed do not begin either: whoever has closed the
+    /// connection may have written something newer since.
+    /// </summary>
+    public bool IsClosed
     {
         get;
         set => Volatile.Write(ref field, value);

@@ -96,7 +96,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
         var found = IsUnavailable(problem) ? (await GetAsync(key)).Problem : problem;
-        if (found != Errors.WrongType && !IsUnavailable(found))
+        if (found != Errors.WrongType && !(IsUnavailable(found) && session is { R: null, W: null })) // rounds have the cluster's quorums
         {
             return problem ?? Reply.Of(result!.IsChanged);
         }

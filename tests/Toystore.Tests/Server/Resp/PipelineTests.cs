@@ -48,6 +48,22 @@ public sealed class PipelineTests
     }
 
     [Fact]
+    public async Task A_write_that_waits_for_its_client_to_read_does_not_begin_once_that_is_disconnected()
+    {
+        await using var other = _server.Connect();
+        await using var client = _server.Connect(unreadBytesMax: 64 * 1024);
+        var id = (await client.AskAsync("CLIENT ID"))[1..];
+        await SetAsync(1);
+        await client.SendAsync("GET key0\r\n");
+        await client.ArrivalAsync();
+        await client.SendAsync("SET key0 old\r\n");
+        Assert.Equal((":1", "+OK"), (await other.AskAsync($"CLIENT KILL ID {id}"), await other.AskAsync("SET key0 new")));
+        Assert.Equal("key0" + Padding, await client.ReplyAsync());
+        Assert.StartsWith("-TRYAGAIN", await client.ReplyAsync(), StringComparison.Ordinal);
+        Assert.Equal("new", await other.AskAsync("GET key0"));
+    }
+
+    [Fact]
     public async Task Reads_of_the_same_key_are_under_way_together()
     {
         await using var client = _server.Connect();

@@ -57,6 +57,20 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_that_waits_for_an_earlier_one_does_not_begin_once_its_client_is_disconnected()
+    {
+        await using var other = _server.Connect();
+        await using var client = _server.Connect();
+        var id = (await client.AskAsync("CLIENT ID"))[1..];
+        _store.HoldWrites();
+        await client.SendAsync("SET k first\r\nSET k late\r\n");
+        Assert.Equal(":1", await other.AskAsync($"CLIENT KILL ID {id}"));
+        _store.ReleaseWrites();
+        await client.Served.WaitAsync(Cancel);
+        Assert.Equal("first", await other.AskAsync("GET k"));
+    }
+
+    [Fact]
     public async Task A_long_pipeline_has_fewer_keys_under_way_than_a_link_to_another_node_takes()
     {
         const int Keys = 10_000;

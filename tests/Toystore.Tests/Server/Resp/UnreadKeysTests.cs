@@ -85,6 +85,14 @@ public sealed class UnreadKeysTests : IAsyncLifetime
         Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync($"EXPIRE {_tag}none 100"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_connection_with_quorums_of_its_own_changes_no_expiry_that_it_cannot_read()
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("TOY.CONSISTENCY 2 2"));
+        Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync($"EXPIRE {_tag}hash 100"), StringComparison.Ordinal);
+    }
+
     // Returns the last write of a record at the owner that is left.
     private async Task<Sibling> LastWriteAsync(Key key)
     {
