@@ -152,6 +152,54 @@ public sealed class KeysTests : RealProcessTests
         Assert.Empty(visit.Complaints);
     }
 
+    [Fact]
+    public async Task An_old_page_a_double_click_and_a_long_paste_destroy_nothing()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(1) { Durability = "os" });
+        using var client = cluster[1].Connect();
+        await using var browser = await Browser.StartAsync();
+        var visit = await browser.OpenAsync(cluster[1], "keys?key=basket");
+        await visit.SeesAsync("There is no such key yet");
+        await AddAsync(("a", "1"), ("b", "2"), ("c", "3"));
+        await visit.Button("Save").ClickAsync();
+        await visit.Button("Keep it").ClickAsync();
+        await visit.Button("Read again").ClickAsync();
+
+        await visit.Button("Remove a").ClickAsync();
+        await visit.SeesAsync("A hash of 2 fields");
+        await visit.Button("Remove b").DispatchEventAsync("click", new { detail = 2 });
+        await AddAsync(("c", "new"));
+        await visit.Button("Remove c").ClickAsync();
+        await visit.SeesAsync("It has changed since it was shown");
+
+        var warned = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        visit.Page.Dialog += (_, dialog) => _ = warned.TrySetResult(dialog.Message) ? dialog.DismissAsync() : Task.CompletedTask;
+        var value = visit.Page.GetByLabel("Value", new() { Exact = true });
+        await value.FillAsync("short");
+        await value.FillAsync(new string('x', 600_000));
+        Assert.Contains(
+            "500 KB",
+            await warned.Task.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("short", await value.InputValueAsync());
+
+        var left = Assert.IsType<ElementReadOutcome.Page>(await client.GetElementsAsync("basket", null, Cancel)).Elements;
+        Assert.Equal(["2", "new"], left.Select(static field => Encoding.UTF8.GetString(field.Value.Span)));
+        Assert.Empty(visit.Complaints);
+
+        async Task AddAsync(params (string Name, string Value)[] fields) =>
+            Assert.IsType<ElementWriteOutcome.Done>(
+                await client.AddElementsAsync(
+                    "basket",
+                    CollectionType.Hash,
+                    [.. fields.Select(static field => CollectionElement.Field(field.Name, field.Value))],
+                    null,
+                    Cancel
+                )
+            );
+    }
+
     private static ILocator Link(Browser.Visit visit, string name) =>
         visit.Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 

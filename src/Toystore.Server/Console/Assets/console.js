@@ -107,6 +107,18 @@ window.toystore = (() => {
     target.dispatchEvent(new Event('input', { bubbles: true }));
   });
 
+  // A text travels to the node twice in one message, which has 1 MiB at most (ConsoleExtensions.cs). A longer one would break the connection,
+  // and the node would save the text before it.
+  const textBytesMax = 500000, isText = target => target.matches?.('textarea, input[type=text]');
+  addEventListener('beforeinput', ({ target }) => isText(target) && (target.valueBefore = target.value), true);
+  addEventListener('input', event => {
+    const { target } = event;
+    if (!isText(target) || new Blob([JSON.stringify(target.value)]).size <= textBytesMax) return;
+    event.stopImmediatePropagation();
+    target.value = target.valueBefore ?? '';
+    alert('The console takes texts of up to 500 KB, so this one was not entered. Write larger values with "toystore put" or a Redis client.');
+  }, true);
+
   // Blazor shows this element while the connection with the node is broken, and tells it how that goes.
   addEventListener('DOMContentLoaded', () => {
     const box = document.getElementById('components-reconnect-modal');
