@@ -3,8 +3,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Core.Placement;
 using Toystore.Node;
+using Toystore.Node.Peers;
 using Toystore.Storage;
 using Toystore.Tests.Client;
+using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
@@ -13,6 +15,7 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class ForeignKeysTests : IAsyncLifetime
 {
     private readonly List<ToystoreNode> _nodes = [];
+    private readonly FaultyStore _foreignStore = new(new MemoryStore());
     private RespServer _server = null!;
     private string[] _foreign = [];
     private string _own = "";
@@ -35,7 +38,7 @@ public sealed class ForeignKeysTests : IAsyncLifetime
                 R = 1,
                 W = 1,
                 Timeout = TimeSpan.FromSeconds(30),
-                OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
+                OpenStore = _ => Task.FromResult<IStore>(member.Id == "n2" ? _foreignStore : new MemoryStore()),
             };
             members.ForEach(options.Members.Add);
             _nodes.Add(new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
@@ -98,6 +101,24 @@ public sealed class ForeignKeysTests : IAsyncLifetime
         await client.ArrivalAsync();
         await PutAsync(_foreign[1], "read when its reply is next");
         Assert.Equal([value, "read when its reply is next"], [await client.ReplyAsync(), await client.ReplyAsync()]);
+    }
+
+    [Fact]
+    public async Task A_long_pipeline_has_fewer_reads_under_way_than_a_link_to_another_node_takes()
+    {
+        var reads = new PeerOptions { Cluster = default, Self = default }.CallsMax;
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        _foreignStore.HoldReads();
+        await client.SendAsync($"{string.Concat(Enumerable.Repeat($"GET {_foreign[0]}\r\n", reads))}SET {_own} later\r\n");
+        var meanwhile = await other.AskAsync($"GET {_own}");
+        _foreignStore.ReleaseReads();
+        for (var count = 0; count < reads; count++)
+        {
+            Assert.Equal("0", await client.ReplyAsync());
+        }
+
+        Assert.Equal(("0", "+OK"), (meanwhile, await client.ReplyAsync()));
     }
 
     private ValueTask<WriteOutcome> PutAsync(string key, string value) =>

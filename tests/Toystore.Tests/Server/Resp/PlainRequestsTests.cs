@@ -2,7 +2,6 @@ using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
-using Toystore.Node.Peers;
 using Toystore.Node.Sockets;
 using Toystore.Storage;
 using Toystore.Tests.Client;
@@ -68,20 +67,6 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         _store.ReleaseWrites();
         await client.Served.WaitAsync(Cancel);
         Assert.Equal("first", await other.AskAsync("GET k"));
-    }
-
-    [Fact]
-    public async Task A_long_pipeline_has_fewer_keys_under_way_than_a_link_to_another_node_takes()
-    {
-        const int Keys = 10_000;
-        await using var client = _server.Connect();
-        _store.Asked.Clear();
-        _store.HoldWrites();
-        await client.SendAsync(string.Concat(Enumerable.Range(0, Keys).Select(static key => $"SET k{key} v\r\n")));
-        var begun = _store.Asked.Sum(static asked => asked.Batch.Changes.Length);
-        _store.ReleaseWrites();
-        Assert.All(await RepliesAsync(client, Keys), static reply => Assert.Equal("+OK", reply));
-        Assert.InRange(begun, 1000, new PeerOptions { Cluster = default, Self = default }.CallsMax);
     }
 
     [Fact]
