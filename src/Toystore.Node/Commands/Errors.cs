@@ -67,6 +67,9 @@ internal static class Errors
     /// <summary>Returns the error for a write whose outcome is unknown.</summary>
     public static Reply MaybeDone(string detail) => new Reply.Error($"UNKNOWN It may or may not have been done. {detail}");
 
+    /// <summary>True for the error of a write whose outcome is unknown.</summary>
+    public static bool IsUnknown(Reply reply) => reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal);
+
     /// <summary>
     /// Returns the error for several writes: null if all were done, otherwise the first problem. The error also says if other writes were
     /// done, or may have been.
@@ -77,9 +80,7 @@ internal static class Errors
             Reply.Error(var problem) when replies.Any(reply => reply is not Reply.Error) => new Reply.Error(
                 $"UNKNOWN Some keys were written and some were not: {problem}"
             ),
-            var problem => replies.FirstOrDefault(static reply =>
-                reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal)
-            ) ?? problem,
+            var problem => replies.FirstOrDefault(IsUnknown) ?? problem,
         };
 
     /// <summary>Returns the error for an unknown command, with the beginning of its arguments.</summary>

@@ -103,7 +103,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
 
         // If the read has failed too, the nearest member may have a collection. Its refusal says less than the first one.
         var reply = await owners.RunAsync(NodeCommands.ToExpire(key, expire));
-        return found == Errors.WrongType || reply is Reply.Integer || IsUnknown(reply) ? reply : problem!;
+        return found == Errors.WrongType || reply is Reply.Integer || Errors.IsUnknown(reply) ? reply : problem!;
     }
 
     /// <inheritdoc/>
@@ -140,8 +140,6 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     private static bool IsUnavailable(Reply? problem) =>
         problem is Reply.Error(var text) && text.StartsWith("CLUSTERDOWN", StringComparison.Ordinal);
 
-    private static bool IsUnknown(Reply reply) => reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal);
-
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         new($"UNKNOWN The new key is written, and the old one may still be there: {failure.Text}");
 
@@ -151,7 +149,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     {
         var dropped = await owners.RunAsync(Words.Of(NodeCommands.Drop, key));
         var failure = dropped == Reply.One ? null : await SetAsync(key, null);
-        return failure is not null && IsUnknown(dropped) ? dropped : failure ?? Reply.One;
+        return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
     }
 
     // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a
