@@ -1,11 +1,8 @@
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 
@@ -24,26 +21,7 @@ public sealed class ForeignKeysTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        List<MemberOptions> members =
-        [
-            .. Enumerable.Range(1, 2).Select(n => new MemberOptions { Id = $"n{n}", Peer = BrokenNode.Nobody().Authority }),
-        ];
-        foreach (var member in members)
-        {
-            var options = new ToystoreOptions
-            {
-                ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01",
-                NodeId = member.Id,
-                N = 1,
-                R = 1,
-                W = 1,
-                Timeout = TimeSpan.FromSeconds(30),
-                OpenStore = _ => Task.FromResult<IStore>(member.Id == "n2" ? _foreignStore : new MemoryStore()),
-            };
-            members.ForEach(options.Members.Add);
-            _nodes.Add(new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
-        }
-
+        _nodes.AddRange(MemoryNodes.Of(copies: 1, new MemoryStore(), _foreignStore));
         await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
         var keys = Enumerable.Range(0, 100).Select(static number => $"k{number}").ToList();
         foreach (var key in keys)

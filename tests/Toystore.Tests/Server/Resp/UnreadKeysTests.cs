@@ -1,12 +1,9 @@
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
@@ -22,26 +19,7 @@ public sealed class UnreadKeysTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        List<MemberOptions> members =
-        [
-            .. Enumerable.Range(1, 3).Select(n => new MemberOptions { Id = $"n{n}", Peer = BrokenNode.Nobody().Authority }),
-        ];
-        foreach (var member in members)
-        {
-            var options = new ToystoreOptions
-            {
-                ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a09",
-                NodeId = member.Id,
-                N = 2,
-                R = 2,
-                W = 2,
-                Timeout = TimeSpan.FromSeconds(30),
-                OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
-            };
-            members.ForEach(options.Members.Add);
-            _nodes.Add(new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
-        }
-
+        _nodes.AddRange(MemoryNodes.Of(copies: 2, new MemoryStore(), new MemoryStore(), new MemoryStore()));
         await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
         _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System);
         await using var client = _server.Connect();
