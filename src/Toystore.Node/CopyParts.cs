@@ -87,6 +87,12 @@ internal sealed class CopyParts
         var lost = await Life.LoadAsync(cancellationToken);
         await Known.LoadAsync(cancellationToken);
         await Met.LoadAsync(cancellationToken);
+        if (Known.IsNew && Met.HadMetAnyone)
+        {
+            // A founder takes writes once it has met another, which is before it notes the founding. It may have been killed in between.
+            await Life.LookForKeysAsync();
+        }
+
         var isLossKnown = _seams.Loss is not null && await Known.LoseAllAsync(_seams.Loss.Why);
 
         if (lost is not null && await Known.LoseAllAsync(lost))

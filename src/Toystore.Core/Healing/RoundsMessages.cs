@@ -115,7 +115,7 @@ public readonly record struct SlotCount(uint Root, int Keys);
 /// releases draw all of it, so that each of their processes seems to have another disk.</param>
 /// <param name="Tide">A number on the disk that only grows: at every start, and now and then while the member writes. If another member
 /// remembers a higher one, the disk is an older copy of itself.</param>
-/// <param name="IsNew">True if the disk was empty when this process started, and has taken no write yet.</param>
+/// <param name="IsNew">True if the disk had noted no founding when this process started, and has never taken a write.</param>
 public readonly record struct DiskWord(ulong Life, ulong Tide, bool IsNew);
 
 /// <summary>A member's memory of another member's disk.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Toystore.Core.Agreement;
+using Toystore.Core.Placement;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -45,7 +46,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     /// <summary>The tide when this process started, or the higher one up to which lost data has been restored since.</summary>
     public ulong TideAtStart { get; set; }
 
-    /// <summary>True if this process has written any key.</summary>
+    /// <summary>True if this process has written any key, or <see cref="LookForKeysAsync"/> has found one.</summary>
     public bool HasWritten => _hasWritten;
 
     /// <summary>True if this process has written any key since the tide last rose.</summary>
@@ -87,6 +88,20 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
 
         _hasUnsynced = true;
         return null;
+    }
+
+    /// <summary>Finds out whether an earlier process has written a key. A disk that cannot be read counts as written.</summary>
+    public async Task LookForKeysAsync()
+    {
+        try
+        {
+            var page = await store.ScanAsync(StoreArea.Data, default, null, new Slot(Slot.Count - 1), 1, 1, CancellationToken.None);
+            _hasWritten |= page.Records.Count > 0;
+        }
+        catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
+        {
+            _hasWritten = true;
+        }
     }
 
     /// <summary>Notes that a key has been written.</summary>

@@ -28,6 +28,9 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
     /// <summary>True once the disk has been read. Until then this node's memory is empty, and must not be reported.</summary>
     public bool IsLoaded => _isLoaded;
 
+    /// <summary>True if an earlier process on this disk has met another member.</summary>
+    public bool HadMetAnyone { get; private set; }
+
     /// <summary>Reads the record from the disk; call it once.</summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
@@ -37,6 +40,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
             Read(read.Bytes, _met);
         }
 
+        HadMetAnyone = read.Status != StoreReadStatus.Absent;
         _isLoaded = !cancellationToken.IsCancellationRequested;
     }
 

@@ -337,6 +337,10 @@ public sealed class SeedTests
     [Fact]
     public void A_founder_that_is_killed_in_its_first_second_keeps_its_vote() => Assert.Null(Replay.Failure(15_013_369));
 
+    [Fact]
+    public void A_founder_that_is_killed_after_its_first_write_does_not_call_its_disk_new() =>
+        Assert.Null(Replay.Failure(1_770_455, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]));
+
     [Theory]
     [InlineData(15_005_455)]
     [InlineData(15_014_780)]
