@@ -121,7 +121,7 @@ internal sealed partial class RespConnection(
 
             while (!session.IsEnding)
             {
-                if (session.IsAdmitted && _reader.ReadAhead(ref _input.Unparsed) is { Length: > 1 } ahead)
+                if (session.IsAdmitted && _reader.ParseAhead(ref _input.Unparsed) is { Length: > 1 } ahead)
                 {
                     batches?.Prefetch(ahead);
                 }

@@ -89,7 +89,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     /// Parses the next requests of a client that has authenticated, as far as they are small and whole, and shows them. <see cref="Read"/>
     /// returns them next. Does nothing while there are such requests, or one has begun.
     /// </summary>
-    public ReadOnlySpan<RespRequest> ReadAhead(ref ReadOnlySequence<byte> input)
+    public ReadOnlySpan<RespRequest> ParseAhead(ref ReadOnlySequence<byte> input)
     {
         if (_returned < _ahead.Count || _missing > 0 || input.IsEmpty)
         {

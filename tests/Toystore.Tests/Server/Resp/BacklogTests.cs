@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Server;
 using Toystore.Server.Resp;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
@@ -26,19 +24,7 @@ public sealed class BacklogTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var options = new ToystoreOptions
-        {
-            ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a04",
-            NodeId = "n1",
-            Timeout = TimeSpan.FromSeconds(60),
-            OpenStore = _ => Task.FromResult<IStore>(new MemoryStore()),
-        };
-        options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
-        _node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
-        await _node.StartAsync(Cancel);
-        await RedisServer.UntilAsync("the node has started", async () =>
-            await _node.PutAsync("started", new Value("0"u8.ToArray()), cancellationToken: Cancel) is WriteOutcome.Done
-        );
+        _node = await MemoryNodes.StartAloneAsync(new MemoryStore(), "started");
         _jobs = new ValueRoom(1, _turns);
         _server = new RespServer(store: _node, node: _node, time: TimeProvider.System, backlogs: _backlogs, jobs: _jobs);
     }
@@ -124,6 +110,33 @@ public sealed class BacklogTests : IAsyncLifetime
         await client.SendAsync(string.Concat(Enumerable.Repeat("LRANGE a 0 19\r\n", 10)));
         await EndsAsync(client);
         await UntilNothingIsHeldAsync();
+    }
+
+    [Fact]
+    public async Task Requests_behind_a_wait_are_read_up_to_half_of_the_limit_and_their_client_is_held_up_beyond_it()
+    {
+        await using var client = _server.Connect(unsentBytesMax: 4096);
+        await using var other = _server.Connect();
+        await client.SendAsync("BLPOP list 0\r\n");
+        var sending = SendAsync();
+        await RedisServer.UntilAsync("half of the limit is read", () => Task.FromResult(_backlogs.Bytes >= 1 << 19));
+
+        Assert.Equal(":1", await other.AskAsync("RPUSH list a"));
+        await sending;
+        Assert.Equal("[list a]", await client.ReplyAsync());
+        for (var count = 0; count < 300; count++)
+        {
+            Assert.Equal(":0", await client.ReplyAsync());
+        }
+
+        // Three times the limit: a client of which all is read is disconnected.
+        async Task SendAsync()
+        {
+            for (var count = 0; count < 300; count++)
+            {
+                await client.SendAsync($"SISMEMBER set {Item}\r\n");
+            }
+        }
     }
 
     [Fact]

@@ -1,12 +1,8 @@
 using System.Globalization;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Sockets;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
-using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
@@ -22,18 +18,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var options = new ToystoreOptions
-        {
-            ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01",
-            NodeId = "n1",
-            OpenStore = _ => Task.FromResult<IStore>(_store),
-        };
-        options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
-        _node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
-        await _node.StartAsync(Cancel);
-        await RedisServer.UntilAsync("the node has started", async () =>
-            await _node.PutAsync("k", new Value("0"u8.ToArray()), cancellationToken: Cancel) is WriteOutcome.Done
-        );
+        _node = await MemoryNodes.StartAloneAsync(_store, "k");
         _server = new RespServer(store: _node, node: _node);
     }
 

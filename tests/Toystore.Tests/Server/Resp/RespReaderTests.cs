@@ -31,7 +31,7 @@ public sealed class RespReaderTests
                 (requests, size) =>
                 {
                     var bytes = Encoding.Latin1.GetBytes(string.Concat(requests.Select(Encode)));
-                    Assert.Equal(requests, ReadAll(bytes, size, readsAhead: true));
+                    Assert.Equal(requests, ReadAll(bytes, size, parsesAhead: true));
                 }
             );
 
@@ -40,7 +40,7 @@ public sealed class RespReaderTests
     {
         using var reader = new RespReader(BulkBytesMax);
         var input = new ReadOnlySequence<byte>(Encoding.Latin1.GetBytes(Encode(["GET", "a"]) + Encode(["GET", "b"]) + "*1\r\nPING\r\n"));
-        Assert.Equal(2, reader.ReadAhead(ref input).Length);
+        Assert.Equal(2, reader.ParseAhead(ref input).Length);
         Assert.Equal(("a", "b"), (reader.Read(ref input)!.Text(1), reader.Read(ref input)!.Text(1)));
         Assert.Throws<RespException>(() => reader.Read(ref input));
     }
@@ -89,7 +89,7 @@ public sealed class RespReaderTests
         $"*{words.Length}\r\n" + string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"));
 
     // As they would come: so many bytes at a time, behind what was not taken before.
-    private static List<string[]> ReadAll(byte[] bytes, int size, bool readsAhead = false)
+    private static List<string[]> ReadAll(byte[] bytes, int size, bool parsesAhead = false)
     {
         using var reader = new RespReader(BulkBytesMax);
         var found = new List<string[]>();
@@ -99,7 +99,7 @@ public sealed class RespReaderTests
             var input = new ReadOnlySequence<byte>([.. kept, .. piece]);
             while (true)
             {
-                _ = readsAhead ? reader.ReadAhead(ref input) : default;
+                _ = parsesAhead ? reader.ParseAhead(ref input) : default;
                 if (reader.Read(ref input) is not { } request)
                 {
                     break;
