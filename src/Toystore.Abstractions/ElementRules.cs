@@ -10,6 +10,9 @@ internal static class ElementRules
     /// <summary>The length of names and values at which a page ends, in bytes.</summary>
     public const int PageBytes = 1 << 20;
 
+    /// <summary>The length of the longest key of a collection, in bytes. The key is part of the key of each element.</summary>
+    public const int KeyBytesMax = 3072;
+
     public const string NotOffered =
         "This IToystore has no collections. If it wraps another one, it has to pass the calls for elements on.";
     public const string NoCursor = "The place to go on after is not one that a page of this collection gave: begin again without it.";

@@ -14,6 +14,7 @@ public sealed partial class InMemoryToystore
     );
 
     private readonly Dictionary<Key, HeldCollection> _collections = [];
+    private ulong _elementsPut; // part of the position of a new item, so that no position is used twice
 
     /// <inheritdoc/>
     public ValueTask<ElementReadOutcome> GetElementsAsync(
@@ -58,6 +59,11 @@ public sealed partial class InMemoryToystore
             return new(new ElementWriteOutcome.Invalid(problem));
         }
 
+        if (key.Length > ElementRules.KeyBytesMax)
+        {
+            return new(new ElementWriteOutcome.Invalid($"The key of a collection has at most {ElementRules.KeyBytesMax} bytes."));
+        }
+
         lock (_lock)
         {
             var (held, expiresAt, isValue) = options.Replaces ? default : CollectionOf(key);
@@ -67,7 +73,7 @@ public sealed partial class InMemoryToystore
             }
 
             held ??= new HeldCollection(type);
-            var added = elements.Count(held.Put);
+            var added = elements.Count(element => held.Put(element, ++_elementsPut));
             WriteHead(key, held, options.ExpiresAt is { } at ? UnixTime.From(at) : expiresAt);
             return new(new ElementWriteOutcome.Done(added));
         }
@@ -162,9 +168,9 @@ public sealed partial class InMemoryToystore
         public CollectionElement? Find(ReadOnlyMemory<byte> name) => _named.GetValueOrDefault(Encoding.Latin1.GetString(name.Span));
 
         // Returns true if the name is new.
-        public bool Put(CollectionElement element)
+        public bool Put(CollectionElement element, ulong serial)
         {
-            element = type == CollectionType.List && element.Name.IsEmpty ? element with { Name = PositionAtEnd() } : element;
+            element = type == CollectionType.List && element.Name.IsEmpty ? element with { Name = PositionAtEnd(serial) } : element;
             var isNew = !Remove(element.Name);
             _named.Add(Encoding.Latin1.GetString(element.Name.Span), element);
             Ordered.Add(element);
@@ -174,12 +180,12 @@ public sealed partial class InMemoryToystore
         public bool Remove(ReadOnlyMemory<byte> name) =>
             _named.Remove(Encoding.Latin1.GetString(name.Span), out var element) && Ordered.Remove(element);
 
-        private byte[] PositionAtEnd()
+        private byte[] PositionAtEnd(ulong serial)
         {
             var last = Ordered.Max is { } item
                 ? Convert.ToUInt64(Encoding.ASCII.GetString(item.Name.Span).PadRight(16, '0')[..16], 16)
                 : FirstPosition;
-            return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{last + 1:x16}01"));
+            return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{last + 1:x16}{serial:x16}01"));
         }
     }
 }

@@ -44,10 +44,15 @@ public static partial class ToystoreExtensions
     public static async ValueTask<string?> GetStringAsync(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
         await ReadLastAsync(store, key, cancellationToken) is { } value ? Encoding.UTF8.GetString(value.Bytes.Span) : null;
 
-    /// <summary>True if the key has a value.</summary>
+    /// <summary>True if the key has a value, or holds a collection.</summary>
     /// <exception cref="ToystoreException">The key could not be read.</exception>
     public static async ValueTask<bool> ExistsAsync(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
-        await ReadLastAsync(store, key, cancellationToken) is not null;
+        await store.GetAsync(key, LastRead, cancellationToken) switch
+        {
+            ReadOutcome.Found or ReadOutcome.Invalid { IsCollection: true } => true,
+            ReadOutcome.NotFound => false,
+            var outcome => throw ToystoreException.Of(key, outcome),
+        };
 
     /// <summary>
     /// Stores an object as JSON, in place of any present value. The object never expires unless <paramref name="expiry"/> is given.

@@ -14,7 +14,14 @@ internal sealed record Answer(HttpStatusCode Status, HttpResponseHeaders Headers
     public Problem Problem => _problem ??= ReadProblem();
 
     /// <summary>The explanation that came with an error, or a sentence that names the status.</summary>
-    public string Detail => Problem.Detail ?? Problem.Title ?? $"{Node} answered {(int)Status} without saying why.";
+    public string Detail =>
+        Problem.Detail
+        ?? Problem.Title
+        ?? (
+            Status == HttpStatusCode.RequestUriTooLong
+                ? $"The URL of the request is too long for {Node}: use a shorter key, or read an element with a long name from its page."
+                : $"{Node} answered {(int)Status} without saying why."
+        );
 
     /// <summary>The token in the header <c>Toystore-Context</c>; null if there is none.</summary>
     public ContextToken? Context => Header("Toystore-Context") is { Length: > 0 } text ? new ContextToken(text) : null;

@@ -12,12 +12,20 @@ internal sealed class ChangeParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
+    private readonly CollectionParts _collections;
     private readonly IPeers _peers;
     private readonly AbsenceTimes _absences;
 
-    public ChangeParts(NodeBasis basis, CopyParts copies, HealingParts healing, MembershipLoop? membership, IPeers peers)
+    public ChangeParts(
+        NodeBasis basis,
+        CopyParts copies,
+        HealingParts healing,
+        CollectionParts collections,
+        MembershipLoop? membership,
+        IPeers peers
+    )
     {
-        (_basis, _copies, _healing, _peers) = (basis, copies, healing, peers);
+        (_basis, _copies, _healing, _collections, _peers) = (basis, copies, healing, collections, peers);
         var seams = basis.Seams;
         Succession = new Succession(
             basis.Cluster,
@@ -69,7 +77,13 @@ internal sealed class ChangeParts
         var owned = settled.Ring.SlotsOf(settled.Self).Length;
         var isEmptied = !settled.StandsIn && _copies.Hints.IsLoaded && !_copies.Hints.Any && _healing.Former.Slots().Count == 0;
         return new RoundsAnswer.Standing(
-            new MoveStanding(settled.Epoch, gained, stayed, isEmptied, HasRoom: state.Writable == StoreWrite.Done)
+            new MoveStanding(
+                settled.Epoch,
+                gained,
+                stayed,
+                _collections.Commands.MayLeave(isEmptied),
+                HasRoom: state.Writable == StoreWrite.Done
+            )
             {
                 BytesPerSlot = state.BytesUsed / Math.Max(1, owned),
             },

@@ -49,10 +49,10 @@ internal sealed class NodeEngine : IAsyncDisposable
         Peers = Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf);
         _requests = new RequestParts(_basis, _copies, Peers, () => Introductions.IsInDoubt);
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
-        _changes = new ChangeParts(_basis, _copies, _healing, Membership, Peers);
         _operators = new OperatorParts(_basis, _copies, _healing, Membership, Peers);
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
+        _changes = new ChangeParts(_basis, _copies, _healing, _collections, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _collections.Tidier.Note;
         Store = _requests.Observed(new CollectionStore(_requests.Router, _collections.Commands), _basis.Self);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);

@@ -166,6 +166,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     private async Task StandDownAsync()
     {
         await Task.Yield(); // the caller's answer waits for this method, and closing the network waits for that answer
+        _seams.Departed?.Invoke();
         await CloseAsync();
     }
 

@@ -83,6 +83,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();
 
+    /// <summary>Called when the running node learns that it has left the cluster, or was removed.</summary>
+    public Action? Departed { get; init; }
+
     /// <summary>The users that this node's doors judge by; null for a node that has no doors.</summary>
     public NodeAccess? Access { get; init; }
 

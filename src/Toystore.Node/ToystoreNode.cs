@@ -90,6 +90,9 @@ public sealed partial class ToystoreNode
         );
     }
 
+    /// <summary>Raised when the running node learns that it has left the cluster, or was removed.</summary>
+    internal event Action? Departed;
+
     /// <inheritdoc/>
     public string? Problem =>
         _node is not { } node
@@ -250,6 +253,7 @@ public sealed partial class ToystoreNode
                 Meter = meter,
                 Events = _events,
                 Listeners = Listeners,
+                Departed = () => Departed?.Invoke(),
                 Access = Access,
                 Loss = loss,
                 FormerStores = FormerStores(),

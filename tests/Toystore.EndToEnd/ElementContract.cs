@@ -13,6 +13,8 @@ internal sealed class ElementContract(IToystore store, Key key)
         await new ElementContract(store, "elements\0hash").Fields_are_any_bytes_and_are_written_over();
         await new ElementContract(store, "elements/zset").Members_are_in_the_order_of_their_scores();
         await new ElementContract(store, "elements/list").Items_keep_their_names();
+        await new ElementContract(store, "elements/queue").A_removal_that_is_repeated_takes_no_later_item();
+        await new ElementContract(store, new string('k', 3073)).A_key_that_is_too_long_is_refused();
         await new ElementContract(store, "elements/short").Pages_go_on_after_an_element_that_is_gone("");
         await new ElementContract(store, "elements/long").Pages_go_on_after_an_element_that_is_gone(new string('n', 20_000));
         await new ElementContract(store, "elements/large").A_page_is_bounded_in_bytes();
@@ -71,6 +73,18 @@ internal sealed class ElementContract(IToystore store, Key key)
         Assert.Equal("x", Text(Assert.Single((await PageAsync(new() { Name = items[2].Name })).Elements).Value));
     }
 
+    private async Task A_removal_that_is_repeated_takes_no_later_item()
+    {
+        await AddAsync(CollectionType.List, Item("first"));
+        var name = Assert.Single(await AllAsync(1)).Name;
+        Assert.Equal(1, await RemoveAsync(name));
+        await AddAsync(CollectionType.List, Item("later"));
+        Assert.Equal(0, await RemoveAsync(name));
+    }
+
+    private async Task A_key_that_is_too_long_is_refused() =>
+        Assert.IsType<ElementWriteOutcome.Invalid>(await store.AddElementsAsync(key, CollectionType.Set, [Member("m")]));
+
     private async Task Pages_go_on_after_an_element_that_is_gone(string beginning)
     {
         await AddAsync(CollectionType.Set, [.. "abcde".Select(letter => Member(beginning + letter))]);
@@ -108,6 +122,7 @@ internal sealed class ElementContract(IToystore store, Key key)
             await store.AddElementsAsync(key, CollectionType.List, [Item("i")]) is ElementWriteOutcome.Invalid { IsWrongType: true }
         );
         Assert.True(await store.GetAsync(key) is ReadOutcome.Invalid { IsCollection: true });
+        Assert.True(await store.ExistsAsync(key));
         Assert.True(await store.UpdateAsync(key, new Update.Add(1)) is WriteOutcome.Invalid { IsCollection: true });
         Assert.Equal([key], Assert.IsType<ListOutcome.Page>(await store.ListAsync(new() { Prefix = key.Memory })).Keys);
         Expect.Done(await store.DeleteAsync(key));

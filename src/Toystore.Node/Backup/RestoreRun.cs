@@ -10,6 +10,8 @@ namespace Toystore.Node.Backup;
 /// </summary>
 internal sealed class RestoreRun(PatientCluster cluster, Archive archive, BackupManifest backup, RestoreState state)
 {
+    private const string GoneMeanwhile =
+        "A client has emptied, deleted or replaced it meanwhile. Stop the clients that take its elements, and restore it again.";
     private const int EntriesAtOnce = 3000;
     private const int BytesAtOnce = 6 << 20;
     private const int BatchesAtOnce = 3;
@@ -70,7 +72,7 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         {
             var keys = await RestoreRowAsync(row, cancellationToken);
             await (state.Order.Mode == RestoreMode.Exact ? DeleteOthersAsync(row, keys, cancellationToken) : Task.CompletedTask);
-            state.IsDecided = false;
+            state.Decided = null;
             await FlushAsync((row + 1) * BackupRow.SlotCount, 0, cancellationToken);
         }
 
@@ -140,7 +142,7 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
             _waitingBytes += entry.Bytes;
             if (_waiting.Count >= EntriesAtOnce || _waitingBytes >= BytesAtOnce)
             {
-                state.IsDecided = false;
+                state.Decided = null;
                 await FlushAsync(slot, position + 1, cancellationToken);
             }
 
@@ -148,27 +150,29 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         }
 
         // The decision about a large collection is stored before its first part is written: after that the key looks like a client's.
-        if (entry.Part.IsFirst && !(state.IsDecided && (slot, position) == (state.Slot, state.Entry)))
+        if (entry.Part.IsFirst && !(state.Decided is not null && (slot, position) == (state.Slot, state.Entry)))
         {
-            state.IsDecided = false;
+            state.Decided = null;
             await FlushAsync(slot, position, cancellationToken);
             var (outcome, problem) = (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
             state.Count(outcome, entry.Key, problem);
-            state.IsDecided = outcome is Restored.Added or Restored.Replaced && !IsDryRun;
-            await NoteAsync(isDue: state.IsDecided, cancellationToken);
+            state.Decided = outcome is Restored.Added or Restored.Replaced && !IsDryRun ? outcome : null;
+            await NoteAsync(isDue: state.Decided is not null, cancellationToken);
         }
 
-        if (state.IsDecided && (await SendAsync([entry], cancellationToken))[0] is (Restored.Refused or Restored.Newer, var reason))
+        // The last part is empty if clients removed the rest of the collection during the backup.
+        if (
+            state.Decided is { } decided
+            && entry.Part.Elements.Count > 0
+            && (await SendAsync([entry], cancellationToken))[0] is (Restored.Refused or Restored.Newer, var reason)
+        )
         {
-            state.Count(
-                Restored.Refused,
-                entry.Key,
-                $"Only a part of the collection is restored. {reason ?? "A client has deleted or replaced it meanwhile."}"
-            );
-            state.IsDecided = false;
+            state.Uncount(decided, entry.Key);
+            state.Count(Restored.Refused, entry.Key, $"Only a part of the collection is restored. {reason ?? GoneMeanwhile}");
+            state.Decided = null;
         }
 
-        state.IsDecided &= !entry.Part.IsLast;
+        state.Decided = entry.Part.IsLast ? null : state.Decided;
         await FlushAsync(slot, position + 1, cancellationToken);
     }
 

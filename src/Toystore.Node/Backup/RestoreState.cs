@@ -23,8 +23,11 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// <summary>The position of that entry in its slot.</summary>
     public long Entry { get; set; }
 
-    /// <summary>True if that entry is a part of a collection that is to be restored, whatever its key holds by now.</summary>
-    public bool IsDecided { get; set; }
+    /// <summary>
+    /// If that entry is a part of a collection that is to be restored, whatever its key holds by now: the outcome that the key was counted
+    /// with. Otherwise null.
+    /// </summary>
+    public Restored? Decided { get; set; }
 
     /// <summary>The number of keys for each outcome.</summary>
     public Dictionary<Restored, long> Counts { get; set; } = [];
@@ -46,6 +49,17 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
         if ((Counts[outcome] = Counts.GetValueOrDefault(outcome) + 1) <= ExamplesMax)
         {
             Examples[outcome] = [.. Examples.GetValueOrDefault(outcome, []), problem is null ? $"{key}" : $"{key}: {problem}"];
+        }
+    }
+
+    /// <summary>Takes back the count of a key.</summary>
+    public void Uncount(Restored outcome, Core.Key key)
+    {
+        Examples[outcome].Remove($"{key}");
+        if (--Counts[outcome] == 0)
+        {
+            Counts.Remove(outcome);
+            Examples.Remove(outcome);
         }
     }
 }

@@ -13,9 +13,6 @@ namespace Toystore.Node.Commands;
 /// <param name="limits">The bounds of values and collections.</param>
 internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, KeyspaceLimits limits)
 {
-    /// <summary>The length of the longest key of a collection, in bytes. The key is part of the key of each element.</summary>
-    public const int CollectionKeyBytesMax = 3072;
-
     private const int RefusalsMax = 16;
 
     private readonly Dictionary<Key, OpenKey> _open = [];
@@ -239,9 +236,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// </summary>
     public Collection Create(Key key, KeyType type)
     {
-        if (key.Length > CollectionKeyBytesMax)
+        if (key.Length > ElementRules.KeyBytesMax)
         {
-            throw new CommandException($"ERR the key of a collection has at most {CollectionKeyBytesMax} bytes");
+            throw new CommandException($"ERR the key of a collection has at most {ElementRules.KeyBytesMax} bytes");
         }
 
         var collection = new Collection(type);

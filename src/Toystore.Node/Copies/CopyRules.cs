@@ -218,7 +218,10 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         var actor = mint.Actor;
         if (seen[actor] > seen.Floor && seen[actor] > current[actor])
         {
-            mint.Abandon(actor, "another node holds a write of ours that this node does not: its disk was rolled back, or lost it");
+            mint.Abandon(
+                actor,
+                "another node holds a write of ours that this node does not: it had given the slot away, or its disk has lost the write"
+            );
         }
     }
 

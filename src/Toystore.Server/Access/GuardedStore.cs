@@ -101,7 +101,7 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
         ElementWriteOptions? options = null,
         CancellationToken cancellationToken = default
     ) =>
-        (Refusal(Add, key, KeyUse.Write) ?? (options is { Replaces: true } ? Refusal(Delete, key, KeyUse.Write) : null)) is { } problem
+        (Refusal(Add, key, KeyUse.Write) ?? (Deletes(options) ? Refusal(Delete, key, KeyUse.Write) : null)) is { } problem
             ? new ElementWriteOutcome.Invalid(problem)
             : await store.AddElementsAsync(key, type, elements, options, cancellationToken);
 
@@ -114,6 +114,9 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
         Refusal(Remove, key, KeyUse.Write) is { } problem
             ? new ElementWriteOutcome.Invalid(problem)
             : await store.RemoveElementsAsync(key, names, cancellationToken);
+
+    // An expiry deletes the elements that are there, too.
+    private static bool Deletes(ElementWriteOptions? options) => options is { Replaces: true } or { ExpiresAt: not null };
 
     // The outcome of a conditional write tells whether there is a value.
     private static KeyUse UseOf(WriteOptions? options) => options?.Precondition is null ? KeyUse.Write : KeyUse.Both;

@@ -12,7 +12,7 @@ namespace Toystore.Server.Resp;
 /// members as its replicas. That is all they need, because any node serves any key and none answers MOVED. The master depends on the
 /// client's address (docs/decisions/0014-one-shard-for-redis-clients.md).
 /// </summary>
-internal sealed class ClusterCommands(IClusterView cluster, string self, KeyspaceCommands keyspace)
+internal sealed class ClusterCommands(IClusterView cluster, string self, KeyspaceCommands keyspace, Func<Reply?> gone)
 {
     private const int IdLength = 40;
 
@@ -58,7 +58,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
             case "COUNTKEYSINSLOT" when words == 3:
                 return TrySlot(request, out var counted) is { } bad ? bad
                     : await keyspace.InSlotAsync(session, counted, int.MaxValue) is { } all ? new Reply.Integer(all.Count)
-                    : KeyspaceCommands.Unavailable;
+                    : keyspace.Unavailable;
             case "GETKEYSINSLOT" when words == 4:
                 if (TrySlot(request, out var slot) is { } wrong)
                 {
@@ -68,7 +68,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
                 return !request.TryInteger(3, out var most) || most < 0 ? new Reply.Error("ERR Invalid number of keys")
                     : await keyspace.InSlotAsync(session, slot, (int)Math.Min(most, int.MaxValue)) is { } some
                         ? KeyspaceCommands.Shown(some)
-                    : KeyspaceCommands.Unavailable;
+                    : keyspace.Unavailable;
             case "SLOTS" or "SHARDS" or "NODES" or "INFO" or "MYID" or "KEYSLOT" or "COUNTKEYSINSLOT" or "GETKEYSINSLOT":
                 return Errors.Arity($"cluster|{verb}");
             default:
@@ -103,7 +103,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
         }
 
         return doors.Count == 0
-            ? Nobody
+            ? gone() ?? Nobody
             : show([
                 .. doors
                     .OrderBy(door => door.IsSuspect)

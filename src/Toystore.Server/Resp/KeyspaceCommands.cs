@@ -9,7 +9,9 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>Commands that go through all keys of the cluster, a page at a time. They show what their caller may read.</summary>
-internal sealed class KeyspaceCommands(IToystore store)
+/// <param name="store">The store whose keys are listed.</param>
+/// <param name="gone">Returns the error of a node that has left the cluster, or was removed; null for any other.</param>
+internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = null)
 {
     private const int CountUsual = 10;
     private const int DeletesAtOnce = 64;
@@ -33,8 +35,9 @@ internal sealed class KeyspaceCommands(IToystore store)
             },
         ];
 
-    public static Reply Unavailable { get; } =
-        new Reply.Error("CLUSTERDOWN For some slots too few owners answered in time. Try again when more nodes are up.");
+    /// <summary>The error for a listing that has failed.</summary>
+    public Reply Unavailable =>
+        gone?.Invoke() ?? new Reply.Error("CLUSTERDOWN For some slots too few owners answered in time. Try again when more nodes are up.");
 
     /// <summary>Returns the number of keys in the cluster; null if too few nodes answer.</summary>
     public async ValueTask<long?> CountAsync(RespSession session)
@@ -256,7 +259,7 @@ internal sealed class KeyspaceCommands(IToystore store)
     }
 
     // Lists all pages, unless one has a problem, or the listing is given up before the next one.
-    private static async ValueTask<Reply?> EachPageAsync(
+    private async ValueTask<Reply?> EachPageAsync(
         Func<ListOptions, ValueTask<ListOutcome>> list,
         ReadOnlyMemory<byte> prefix,
         Func<IReadOnlyList<Key>, Task<Reply?>> use,

@@ -9,7 +9,8 @@ namespace Toystore.Server.Resp;
 /// </summary>
 /// <param name="listeners">Those who listen at this node.</param>
 /// <param name="publisher">Returns what publishes to all members; null while the node takes no requests.</param>
-internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publisher)
+/// <param name="gone">Returns the error of a node that has left the cluster, or was removed; null for any other.</param>
+internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publisher, Func<Reply?> gone)
 {
     private static readonly byte[] Every = "*"u8.ToArray();
 
@@ -47,20 +48,26 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
     private Command Publish(string name, ChannelKind kind) => new(name, 3, async (_, request) => IsTooLong(request, 1, 2)
                 ? Errors.LongChannel
             : publisher() is { } ready ? new Reply.Integer(await ready.PublishAsync(kind, request[1].ToArray(), request.Take(2)))
-            : NotReady) { FollowsWrites = true };
+            : gone() ?? NotReady) { FollowsWrites = true };
 
     private Command Listen(string name, ChannelKind kind) =>
         new(name, -2, (session, request) =>
         {
-            if (IsTooLong(request, 1, request.Count))
+            if ((IsTooLong(request, 1, request.Count) ? Errors.LongChannel : gone()) is { } problem)
             {
-                return new ValueTask<Reply>(Errors.LongChannel);
+                return new ValueTask<Reply>(problem);
             }
 
             session.Subscriptions ??= new Subscriptions(listeners, session);
             for (var index = 1; index < request.Count; index++)
             {
                 session.Subscriptions.Add(kind, request[index]);
+            }
+
+            // The node may have left since the check above.
+            if (gone() is not null)
+            {
+                session.Close();
             }
 
             // The users may have changed since the request was checked.
@@ -108,7 +115,7 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
 
         if (publisher() is not { } ready)
         {
-            return NotReady;
+            return gone() ?? NotReady;
         }
 
         switch (request.Text(1).ToUpperInvariant())

@@ -114,9 +114,11 @@ internal sealed class OwnerCommands(ToystoreNode? node)
                 : problem!;
 
             // The requests behind a wait that its client has given up never begin: it may have sent newer ones on another connection.
+            // The wait itself gets no reply, since a null would say that its time is up.
             if (reply is Reply.NullArray && session.Ended.IsCompleted)
             {
                 session.IsEnding = true;
+                return Reply.Silence.Instance;
             }
 
             return reply;

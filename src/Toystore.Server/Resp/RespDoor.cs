@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Toystore.Node;
+using Toystore.Node.Commands;
 using Toystore.Node.Publishing;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
@@ -52,10 +53,11 @@ internal sealed class RespDoor : ConnectionHandler
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+')[0]
             ?? "0";
-        var keyspace = new KeyspaceCommands(store);
+        Func<Reply?> gone = () => node is { IsGone: true } ? new Reply.Error($"CLUSTERDOWN {node.Problem}") : null;
+        var keyspace = new KeyspaceCommands(store, gone);
         var listeners = node?.Listeners ?? new Listeners();
         var alone = node is null ? new Publisher(listeners, static _ => []) : null;
-        var messages = new MessageCommands(listeners, () => alone ?? node!.Publisher);
+        var messages = new MessageCommands(listeners, () => alone ?? node!.Publisher, gone);
         _commands = new CommandTable([
             .. new ConnectionCommands(_connections, _access, ServerCommands.RedisVersion).All,
             .. new AclCommand(_access, node, () => _commands!).All,
@@ -65,10 +67,11 @@ internal sealed class RespDoor : ConnectionHandler
             .. keyspace.All,
             .. messages.All,
             .. new ToyCommands(store, () => _commands!).All,
-            .. new ClusterCommands(cluster, options.Self, keyspace).All,
+            .. new ClusterCommands(cluster, options.Self, keyspace, gone).All,
             .. new ServerCommands(() => _commands!, _connections, _slow, keyspace, time, messages, version).All,
         ]);
-        _access.Node?.Changed += () => _ = ReviewAsync();
+        _access.Node?.Changed += () => _ = ReviewAsync(static session => session.CloseIfForbidden());
+        node?.Departed += () => _ = ReviewAsync(static session => session.CloseIfListening()); // no message reaches this node any more
         _access
             .Node
             ?.RefusedInScript += (entry, reason) =>
@@ -145,15 +148,15 @@ internal sealed class RespDoor : ConnectionHandler
         }
     }
 
-    // Leaves the thread that has learned of the users first: it has a topology to put in force.
-    private async Task ReviewAsync()
+    // Leaves the thread that has learned of a change first: it has a topology to put in force.
+    private async Task ReviewAsync(Action<RespSession> review)
     {
         await Task.Yield();
         foreach (var session in _connections.All)
         {
             try
             {
-                session.CloseIfForbidden();
+                review(session);
             }
             catch (Exception end) when (end is ObjectDisposedException or InvalidOperationException)
             {

@@ -185,6 +185,15 @@ internal sealed class RespSession(long id, Caller first)
         }
     }
 
+    /// <summary>Closes the connection if it listens to a channel or a pattern. Safe to call from any thread.</summary>
+    public void CloseIfListening()
+    {
+        if (Subscriptions is { Count: > 0 })
+        {
+            Close();
+        }
+    }
+
     /// <summary>The number of keys that <see cref="PlainRequests"/> have begun to delete.</summary>
     public int Deletes => Volatile.Read(ref _deletes);
 

@@ -179,6 +179,51 @@ public sealed class RestoreRunTests
         });
 
     [Fact]
+    public void A_large_collection_that_a_client_empties_between_its_parts_counts_as_not_restored_and_as_nothing_else() =>
+        BackupWorld.Run(async world =>
+        {
+            await world.AddAsync("queue", CollectionType.List, 2100);
+            var backup = await world.BackUpAsync();
+            await world.DeleteAllAsync();
+            var watched = new WatchedCluster(world.Node, asked =>
+                asked is RestoreBatch { Entries: [{ Part.IsFirst: false }] } ? EmptyAsync() : Task.CompletedTask
+            );
+            var state = await world.BeginRestoreAsync(backup);
+            await new RestoreRun(new(watched, default, world.Cluster.Time), world.Archive, backup, state).RunAsync(default);
+            Assert.Equal([new(Restored.Refused, 1)], state.Counts);
+            Assert.Contains("Stop the clients that take its elements", state.Examples[Restored.Refused][0], StringComparison.Ordinal);
+
+            async Task EmptyAsync()
+            {
+                var page = Assert.IsType<ElementReadOutcome.Page>(await world.Store.GetElementsAsync("queue"));
+                await world.Store.RemoveElementsAsync("queue", [.. page.Elements.Select(static item => item.Name)]);
+            }
+        });
+
+    [Theory]
+    [InlineData(1)] // the collection stays, with an item of the first page
+    [InlineData(0)]
+    public void A_large_collection_that_clients_empty_during_the_backup_is_restored_as_far_as_it_was_read(int kept) =>
+        BackupWorld.Run(async world =>
+        {
+            await world.AddAsync("queue", CollectionType.List, 1100);
+            var watched = new WatchedCluster(world.Node, asked =>
+                asked is PartQuery { After: not null } ? EmptyAsync() : Task.CompletedTask
+            );
+            var run = await BackupRun.BeginAsync(new(watched, default, world.Cluster.Time), world.Archive, "", isFull: true, default);
+            var backup = await run.FinishAsync(default);
+            await world.DeleteAllAsync();
+            Assert.Equal([new(Restored.Added, 1)], (await world.RestoreAsync(backup)).Counts);
+            Assert.Equal(1000, Assert.IsType<ElementReadOutcome.Page>(await world.Store.GetElementsAsync("queue")).Count);
+
+            async Task EmptyAsync()
+            {
+                var page = Assert.IsType<ElementReadOutcome.Page>(await world.Store.GetElementsAsync("queue", new() { Limit = 1100 }));
+                await world.Store.RemoveElementsAsync("queue", [.. page.Elements.Skip(kept).Select(static item => item.Name)]);
+            }
+        });
+
+    [Fact]
     public void A_place_that_may_only_be_read_restores_and_says_that_it_cannot_resume() =>
         BackupWorld.Run(async world =>
         {

@@ -48,6 +48,19 @@ public sealed class HttpRightsTests
     }
 
     [Theory]
+    [InlineData("+toy|add", 403)]
+    [InlineData("+toy|add +del", 200)]
+    public async Task The_expiry_of_a_collection_needs_the_right_to_delete_it(string rights, int status)
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await server.SetAsync("u", $"~k {rights}");
+        await server.SendAsync("u", "POST /v1/collections/k", BodyOf("POST /v1/collections/k"));
+        using var expiring = new StringContent("""{"type":"set","elements":[{"name":"m"}],"expiresAt":"2000-01-01T00:00:00Z"}""");
+        Assert.Equal(status, (await server.SendAsync("u", "POST /v1/collections/k", expiring)).Status);
+        Assert.Equal(status == 403, await server.Node.ExistsAsync("k", Cancel));
+    }
+
+    [Theory]
     [InlineData("GET /v1/keys/secret")]
     [InlineData("GET /secret")]
     [InlineData("GET /v1/keys/?key=secret")]

@@ -43,7 +43,7 @@ public sealed class KeyspaceCommandsTests
     public async Task A_search_for_any_key_that_was_not_finished_does_not_say_that_there_is_none()
     {
         _store.NextList = new ListOutcome.Page([], "k");
-        Assert.Same(KeyspaceCommands.Unavailable, await AskAsync("randomkey"));
+        Assert.Equal(new KeyspaceCommands(_store).Unavailable, await AskAsync("randomkey"));
     }
 
     [Fact]

@@ -60,6 +60,20 @@ public sealed class WaitingClientTests : SingleNodeTests
         Assert.Equal("a; new", await AskAsync(other, "LPOP list; GET n"));
     }
 
+    [Theory]
+    [InlineData("BLPOP empty 0")]
+    [InlineData("XREAD BLOCK 0 STREAMS empty $")]
+    public async Task A_wait_whose_connection_the_node_closes_gets_no_reply(string wait)
+    {
+        await using var other = Server.Connect();
+        await using var client = Server.Connect();
+        var id = (await client.AskAsync("CLIENT ID"))[1..];
+        await client.SendAsync($"{wait}\r\n");
+        await UntilBlockedAsync(other, 1);
+        await other.AskAsync($"CLIENT KILL ID {id}");
+        Assert.Equal("", await client.ReplyAsync());
+    }
+
     [Fact]
     public async Task A_waiting_client_may_send_any_number_of_requests_which_run_when_its_wait_has_ended()
     {
