@@ -81,7 +81,7 @@ internal sealed class ChangeParts
                 settled.Epoch,
                 gained,
                 stayed,
-                _collections.Commands.MayLeave(isEmptied),
+                _collections.Commands.Leaving.CloseIf(isEmptied),
                 HasRoom: state.Writable == StoreWrite.Done
             )
             {

@@ -33,7 +33,7 @@ public sealed record MoveFacts
 
     /// <summary>
     /// Leaving members that own nothing in a topology that they have, and hold nothing for others: neither former copies nor undelivered
-    /// hints.
+    /// hints. Their clients' jobs have ended.
     /// </summary>
     public IReadOnlySet<NodeId> Emptied { get; init; } = new HashSet<NodeId>();
 

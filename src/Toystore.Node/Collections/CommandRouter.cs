@@ -17,8 +17,8 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     private const int FetchesAtOnce = 64;
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
 
-    private int _underway;
-    private bool _isEmptied;
+    /// <summary>The gate that a leaving node closes to jobs that write.</summary>
+    public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
 
     /// <inheritdoc/>
     public ValueTask<Reply> RunAsync(Words request) =>
@@ -40,14 +40,15 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             return Errors.Of(new ReadOutcome.Overloaded(TimeSpan.Zero));
         }
 
-        Interlocked.Increment(ref _underway); // before the check, so that either this job sees the end, or MayLeave sees the job
+        var writes = job.IsWrite;
+        if (writes && Leaving.BeginJob() is { } refusal)
+        {
+            router.Leave();
+            return refusal;
+        }
+
         try
         {
-            if (Volatile.Read(ref _isEmptied) && parts.Cluster.Now is { StandsIn: false } cluster)
-            {
-                return new Reply.Error($"CLUSTERDOWN {cluster.Self} is leaving the cluster; nothing was done. Ask another node.");
-            }
-
             Count(job);
             var began = parts.Time.GetTimestamp();
             var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
@@ -61,19 +62,13 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         }
         finally
         {
-            Interlocked.Decrement(ref _underway);
+            if (writes)
+            {
+                Leaving.EndJob();
+            }
+
             router.Leave();
         }
-    }
-
-    /// <summary>
-    /// Notes whether this node is leaving and has handed everything over. If so, no more jobs begin, and the result is true once none is
-    /// under way. Members cut off a node that has left, which would lose the items that its jobs have popped.
-    /// </summary>
-    public bool MayLeave(bool isEmptied)
-    {
-        Interlocked.Exchange(ref _isEmptied, isEmptied);
-        return isEmptied && Volatile.Read(ref _underway) == 0;
     }
 
     /// <summary>

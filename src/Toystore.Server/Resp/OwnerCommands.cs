@@ -66,6 +66,10 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     /// <summary>Runs a job.</summary>
     public ValueTask<Reply> RunAsync(Job job) => Find(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
 
+    /// <summary>Runs a command of several writes, which a leaving node must not cut in half.</summary>
+    public ValueTask<Reply> RunSeriesAsync(Func<ValueTask<Reply>> series) =>
+        node?.CommandsFor(writes: false, out _)?.Leaving.RunSeriesAsync(series) ?? series();
+
     private ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, Words request, Func<Words, Words>? translate)
     {
         try

@@ -110,22 +110,8 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     /// <remarks>
     /// The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.
     /// </remarks>
-    public async ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves)
-    {
-        var (value, problem) = await GetAsync(from);
-        if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
-        {
-            return await MoveCollectionAsync(from, to, replaces);
-        }
-
-        if (problem == Errors.WrongType)
-        {
-            return await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
-        }
-
-        var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
-        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
-    }
+    public ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves) =>
+        owners.RunSeriesAsync(() => CopyOrMoveAsync(from, to, replaces, moves));
 
     /// <inheritdoc/>
     public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
@@ -150,6 +136,23 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
         var dropped = await owners.RunAsync(Words.Of(NodeCommands.Drop, key));
         var failure = dropped == Reply.One ? null : await SetAsync(key, null);
         return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
+    }
+
+    private async ValueTask<Reply> CopyOrMoveAsync(Key from, Key to, bool replaces, bool moves)
+    {
+        var (value, problem) = await GetAsync(from);
+        if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
+        {
+            return await MoveCollectionAsync(from, to, replaces);
+        }
+
+        if (problem == Errors.WrongType)
+        {
+            return await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+        }
+
+        var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
+        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
     }
 
     // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a

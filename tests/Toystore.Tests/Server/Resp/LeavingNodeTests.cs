@@ -24,8 +24,10 @@ public sealed class LeavingNodeTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
 
-    [Fact]
-    public async Task Items_that_move_between_slots_through_the_node_are_all_there_when_it_has_left()
+    [Theory]
+    [InlineData("LMOVE", " LEFT RIGHT")]
+    [InlineData("RENAME", "")]
+    public async Task Items_that_move_between_slots_through_the_node_are_there_once_when_it_has_left(string command, string ends)
     {
         await using var other = _staying.Connect();
         var lists = Enumerable.Range(0, 6).Select(static number => (From: $"a{number}", To: $"b{number}")).ToList();
@@ -47,7 +49,7 @@ public sealed class LeavingNodeTests : IAsyncLifetime
             await using var client = _leaving.Connect();
             for (; !_nodes[1].IsGone; (from, to) = (to, from))
             {
-                if ((await client.AskAsync($"LMOVE {from} {to} LEFT RIGHT")).StartsWith('-'))
+                if ((await client.AskAsync($"{command} {from} {to}{ends}")).StartsWith('-'))
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Cancel);
                 }
