@@ -1,4 +1,3 @@
-using System.Globalization;
 using Toystore.Node;
 using Toystore.Storage;
 using Toystore.Tests.Storage.Redis;
@@ -8,6 +7,8 @@ namespace Toystore.Tests.Server.Resp;
 /// <summary>The Redis clients of a node that leaves its cluster.</summary>
 public sealed class LeavingNodeTests : IAsyncLifetime
 {
+    private const int Pairs = 8; // of lists in different slots
+
     private readonly List<ToystoreNode> _nodes = MemoryNodes.Of(copies: 1, new MemoryStore(), new MemoryStore());
     private RespServer _staying = null!;
     private RespServer _leaving = null!;
@@ -24,59 +25,47 @@ public sealed class LeavingNodeTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
 
-    [Theory]
-    [InlineData("LMOVE", " LEFT RIGHT")]
-    [InlineData("RENAME", "")]
-    public async Task Items_that_move_between_slots_through_the_node_are_there_once_when_it_has_left(string command, string ends)
+    // One test, since a leave takes seconds.
+    [Fact]
+    public async Task Items_that_move_through_the_node_are_there_once_its_listeners_are_disconnected_and_other_clients_are_told_why()
     {
         await using var other = _staying.Connect();
-        var lists = Enumerable.Range(0, 6).Select(static number => (From: $"a{number}", To: $"b{number}")).ToList();
-        foreach (var (from, _) in lists)
-        {
-            await RedisServer.UntilAsync("the list is there", async () => await other.AskAsync($"RPUSH {from} item") == ":1");
-        }
-
-        var moving = lists.ConvertAll(pair => Task.Run(() => MoveAsync(pair.From, pair.To), Cancel));
-        await LeaveAsync();
-        await Task.WhenAll(moving);
-        foreach (var (from, to) in lists)
-        {
-            Assert.Equal(1, await LengthAsync(from) + await LengthAsync(to));
-        }
-
-        async Task MoveAsync(string from, string to)
-        {
-            await using var client = _leaving.Connect();
-            for (; !_nodes[1].IsGone; (from, to) = (to, from))
-            {
-                if ((await client.AskAsync($"{command} {from} {to}{ends}")).StartsWith('-'))
-                {
-                    await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Cancel);
-                }
-            }
-        }
-
-        async Task<int> LengthAsync(string list) => int.Parse((await other.AskAsync($"LLEN {list}"))[1..], CultureInfo.InvariantCulture);
-    }
-
-    [Fact]
-    public async Task Listeners_are_disconnected_and_other_clients_are_told_why_nothing_works()
-    {
         await using var listener = _leaving.Connect();
-        await using var client = _leaving.Connect();
         await listener.AskAsync("SUBSCRIBE news");
-        await LeaveAsync();
+        var moving = new List<Task>();
+        for (var pair = 0; pair < Pairs; pair++)
+        {
+            var (from, to, renames) = ($"a{pair}", $"b{pair}", pair % 2 == 0);
+            await RedisServer.UntilAsync("the list is there", async () => await other.AskAsync($"RPUSH {from} item") == ":1");
+            moving.Add(Task.Run(() => MoveUntilGoneAsync(from, to, renames), Cancel));
+        }
+
+        await _nodes[0].ChangeAsync(new ChangeOrder([new ClusterChange("leave", "n2")]), Cancel);
+        await RedisServer.UntilAsync("the node has stood down", () => Task.FromResult(_nodes[1] is { IsGone: true, Publisher: null }));
+        await Task.WhenAll(moving);
+        for (var pair = 0; pair < Pairs; pair++)
+        {
+            string[] lengths = [await other.AskAsync($"LLEN a{pair}"), await other.AskAsync($"LLEN b{pair}")];
+            Assert.Equal([":0", ":1"], lengths.Order(StringComparer.Ordinal));
+        }
+
         Assert.Equal("", await listener.ReplyAsync());
-        await RedisServer.UntilAsync("the node has stood down", () => Task.FromResult(_nodes[1].Publisher is null));
+        await using var client = _leaving.Connect();
         foreach (var request in (string[])["SUBSCRIBE news", "PUBLISH news 1", "PUBSUB NUMPAT", "SCAN 0", "DBSIZE", "BLPOP list 0"])
         {
             Assert.StartsWith("-CLUSTERDOWN n2 has left the cluster", await client.AskAsync(request), StringComparison.Ordinal);
         }
     }
 
-    private async Task LeaveAsync()
+    private async Task MoveUntilGoneAsync(string from, string to, bool renames)
     {
-        await _nodes[0].ChangeAsync(new ChangeOrder([new ClusterChange("leave", "n2")]), Cancel);
-        await RedisServer.UntilAsync("the node has left", () => Task.FromResult(_nodes[1].IsGone));
+        await using var client = _leaving.Connect();
+        for (; !_nodes[1].IsGone; (from, to) = (to, from))
+        {
+            if ((await client.AskAsync(renames ? $"RENAME {from} {to}" : $"LMOVE {from} {to} LEFT RIGHT")).StartsWith('-'))
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Cancel);
+            }
+        }
     }
 }
