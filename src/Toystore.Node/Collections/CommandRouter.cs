@@ -16,6 +16,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 {
     private const int FetchesAtOnce = 64;
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30); // a silent member is declared dead long before
 
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
@@ -91,7 +92,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
         var job = new Job([request.Kept()]);
         var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
-        var changes = new Dictionary<Key, Task<long>>();
+        var changes = new Dictionary<Key, KeyWait>();
         while (true)
         {
             if (await RunAsync(job) is var reply && (timeout is null || reply is not (Reply.Null or Reply.NullArray)))
@@ -209,23 +210,31 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         return dumps;
     }
 
-    // `changes` has a wait for each key, which ends with the key's version. The first one ends at once, since no version is known.
-    private async ValueTask<bool> UntilChangeAsync(List<Key> keys, Dictionary<Key, Task<long>> changes, Deadline? deadline, Task ended)
+    // `changes` has a wait for each key, which ends with the key's version. The first one ends at once, since no version is known. While
+    // no key changes, the command is not sent to a silent owner: its outcome would be unknown.
+    private async ValueTask<bool> UntilChangeAsync(List<Key> keys, Dictionary<Key, KeyWait> changes, Deadline? deadline, Task ended)
     {
-        var isOver = () => ended.IsCompleted || deadline?.HasPassed(parts.Time) == true;
         foreach (var key in keys)
         {
-            changes[key] = !changes.TryGetValue(key, out var change) ? AwaitAsync(key, null) : change;
+            changes[key] = !changes.TryGetValue(key, out var change) ? new KeyWait(null, AwaitAsync(key, null)) : change;
         }
 
-        var any = Task.WhenAny([ended, .. changes.Values]);
-        await (deadline is { } until ? Alarm.EndsBeforeAsync(any, until, parts.Wheel).AsTask() : (Task)any);
-        foreach (var (key, change) in changes.Where(static each => each.Value.IsCompleted).ToList())
+        for (var (isChanged, patience) = (false, Deadline.After(SilenceMax, parts.Time)); ; )
         {
-            changes[key] = AwaitAsync(key, await change);
-        }
+            var any = Task.WhenAny([ended, .. changes.Values.Select(static change => change.Found)]);
+            await (deadline is { } until ? Alarm.EndsBeforeAsync(any, until, parts.Wheel).AsTask() : (Task)any);
+            foreach (var (key, change) in changes.Where(static each => each.Value.Found.IsCompleted).ToList())
+            {
+                var found = await change.Found;
+                (changes[key], isChanged) = (new KeyWait(found, AwaitAsync(key, found)), isChanged || found != change.Known);
+            }
 
-        return !isOver();
+            var isOver = ended.IsCompleted || deadline?.HasPassed(parts.Time) == true;
+            if (isOver || isChanged || patience.HasPassed(parts.Time) || !keys.Exists(key => jobs.HasSilentRunner(Slot.Of(key))))
+            {
+                return !isOver;
+            }
+        }
 
         // Ends after a second or so in any case. Running the command once more then costs as much as asking again would.
         async Task<long> AwaitAsync(Key key, long? known)
@@ -240,6 +249,8 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             return known ?? 0;
         }
     }
+
+    private readonly record struct KeyWait(long? Known, Task<long> Found);
 
     // Runs the steps of a command that has been let in. Overload must not refuse the one that puts an item back.
     private sealed class Admitted(CommandRouter commands) : ICommandRunner

@@ -45,6 +45,15 @@ internal sealed class JobRouter
     public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
         (await SendAsync(slot, [(job, Deadline.After(Timeout, _parts.Time))]))[0];
 
+    /// <summary>True if the node that would run a step of a slot is silent, and not yet known to be down.</summary>
+    public bool HasSilentRunner(Slot slot)
+    {
+        var cluster = _parts.Cluster.Now;
+        return Candidates(cluster, slot)
+                .Select(candidate => candidate.Node == cluster.Self ? PeerState.Up : _parts.Peers.Health(candidate.Node).State)
+                .FirstOrDefault(static state => state != PeerState.Refusing) == PeerState.Suspect;
+    }
+
     private static long BytesOf(Job job) =>
         job.Bytes + (job.Foreign.Count == 0 ? 0 : job.Foreign.Sum(static foreign => JobCodec.SizeBound(foreign.Dump)));
 

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
+using Toystore.Node.Peers;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -34,6 +35,22 @@ public sealed class RoutingTests
                 }
 
                 Assert.Equal(Enumerable.Range(0, 300), shown.Select(int.Parse).Order());
+            }
+        );
+
+    [Fact]
+    public void A_wait_for_an_empty_list_outlasts_the_silence_of_its_first_owner() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
+                var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
+                await cluster.PassAsync(1500);
+                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+                await cluster.PassAsync(15_000);
+                (link.Rule, link.Believed) = (static _ => Passage.Deliver, null);
+                Assert.Equal("1", await cluster.AskAsync(owners[2], "rpush {t} item"));
+                Assert.Equal("[{t} item]", Asking.Text(await waiting));
             }
         );
 
