@@ -95,8 +95,12 @@ public sealed class AccessibilityTests : LocalClusterTests
                 """
                 async theme => {
                   const other = () => document.querySelector(`[aria-label='${theme} colours']`);
-                  other()?.click(); // also below a dialog
-                  while (other()) await new Promise(requestAnimationFrame);
+                  // A script has no timeout of its own, and a click is lost while the page connects again.
+                  for (let clicks = 0; other(); clicks++) {
+                    if (clicks === 4) throw new Error(`Four clicks have not made ${location.href} ${theme}: try the button in a browser.`);
+                    other().click(); // also below a dialog
+                    for (const end = Date.now() + 10000; other() && Date.now() < end; ) await new Promise(requestAnimationFrame);
+                  }
                   document.getAnimations().filter(each => each instanceof CSSTransition).forEach(each => each.finish());
                   const { violations } = await axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'], resultTypes: ['violations'] });
                   const wide = document.documentElement.scrollWidth - innerWidth;
