@@ -44,7 +44,16 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             }
 
             var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
-            if (!await ReadAsync(cluster, cached, cached.TakeArrivals(), needed))
+            var before = cached.Digest;
+            var isRead = await ReadAsync(cluster, cached, cached.TakeArrivals(), needed);
+
+            // A quorum may miss an element that memory had, if it was written with a small W. It is awaited, so that its head stays.
+            if (isWhole && cached.Digest != before && cached.Digest != head.Digest && parts.Replica.Clock > cached.AwaitsUntil)
+            {
+                cached.AwaitsUntil = parts.Replica.Clock;
+            }
+
+            if (!isRead)
             {
                 return;
             }

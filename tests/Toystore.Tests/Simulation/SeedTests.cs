@@ -317,6 +317,10 @@ public sealed class SeedTests
     public void A_moved_item_that_only_one_owner_had_room_for_is_awaited() => Assert.Null(Replay.Failure(21_001_190, [1, 5, 6, 16, 17]));
 
     [Fact]
+    public void An_item_that_one_owner_holds_and_a_later_quorum_misses_is_awaited() =>
+        Assert.Null(Replay.Failure(16_022_593, [1, 2, 3, 4]));
+
+    [Fact]
     public void An_element_that_only_the_slow_disk_of_its_first_owner_has_shows_in_the_end() =>
         Assert.Null(Replay.Failure(15_200_442, [1, 2]));
 
