@@ -38,7 +38,11 @@ public sealed class FormatTests
     [Fact]
     public void The_longest_name_in_the_longest_key_has_a_record() =>
         Assert.All([512, 513, 100_000], length =>
-            Assert.InRange(new ElementRecords(new string('k', 3072)).KeyOf(new Element(new byte[length], default)).Length, 1, Key.BytesMax)
+            Assert.InRange(
+                new ElementRecords(new string('k', ElementRules.KeyBytesMax)).KeyOf(new Element(new byte[length], default)).Length,
+                1,
+                Key.BytesMax
+            )
         );
 
     [Fact]
