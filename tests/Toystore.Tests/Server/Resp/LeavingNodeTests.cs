@@ -49,7 +49,7 @@ public sealed class LeavingNodeTests : IAsyncLifetime
             Assert.Equal([":0", ":1"], lengths.Order(StringComparer.Ordinal));
         }
 
-        Assert.Equal("", await listener.ReplyAsync());
+        Assert.Equal("", await listener.ReplyAsync().WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel));
         await using var client = _leaving.Connect();
         foreach (var request in (string[])["SUBSCRIBE news", "PUBLISH news 1", "PUBSUB NUMPAT", "SCAN 0", "DBSIZE", "BLPOP list 0"])
         {
