@@ -140,6 +140,16 @@ public sealed class WriteTests
         Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, cancellationToken: Token));
     }
 
+    // The web server answers this itself, without a body.
+    [Fact]
+    public async Task A_url_that_is_too_long_is_explained()
+    {
+        await using var node = await ScriptedNode.StartAsync(414, "");
+        using var client = Client(node.Address);
+        var outcome = Assert.IsType<WriteOutcome.Invalid>(await client.PutAsync("k", Hello, cancellationToken: Token));
+        Assert.Contains("use a shorter key", outcome.Problem, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -55,6 +55,23 @@ public sealed class RoutingTests
         );
 
     [Fact]
+    public void A_wait_for_an_empty_list_ends_with_an_error_if_its_first_owner_stays_silent_and_is_never_declared_dead() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
+                var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
+                await cluster.PassAsync(1500);
+                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+                await cluster.PassAsync(25_000);
+                Assert.False(waiting.IsCompleted);
+                await cluster.PassAsync(15_000);
+                Assert.True(waiting.IsCompleted);
+                Assert.StartsWith("UNKNOWN ", Assert.IsType<Reply.Error>(await waiting).Text, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void Nothing_is_popped_for_a_reply_that_does_not_pass_between_nodes() =>
         TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
         {

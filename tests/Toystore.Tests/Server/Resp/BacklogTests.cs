@@ -189,7 +189,7 @@ public sealed class BacklogTests : IAsyncLifetime
 
         try
         {
-            Assert.Equal($"[{keys[0]} {Item}]", await waiter.ReplyAsync().WaitAsync(TimeSpan.FromSeconds(30), Cancel));
+            Assert.Equal($"[{keys[0]} {Item}]", await waiter.ReplyAsync());
         }
         finally
         {

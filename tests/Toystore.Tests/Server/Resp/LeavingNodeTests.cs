@@ -49,9 +49,11 @@ public sealed class LeavingNodeTests : IAsyncLifetime
             Assert.Equal([":0", ":1"], lengths.Order(StringComparer.Ordinal));
         }
 
-        Assert.Equal("", await listener.ReplyAsync().WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel));
+        Assert.Equal("", await listener.ReplyAsync());
         await using var client = _leaving.Connect();
-        foreach (var request in (string[])["SUBSCRIBE news", "PUBLISH news 1", "PUBSUB NUMPAT", "SCAN 0", "DBSIZE", "BLPOP list 0"])
+        _leaving.Cluster.Ring = _leaving.Cluster.Ring with { Members = [] };
+        string[] requests = ["SUBSCRIBE news", "PUBLISH news 1", "PUBSUB NUMPAT", "SCAN 0", "DBSIZE", "BLPOP list 0", "CLUSTER SLOTS"];
+        foreach (var request in requests)
         {
             Assert.StartsWith("-CLUSTERDOWN n2 has left the cluster", await client.AskAsync(request), StringComparison.Ordinal);
         }

@@ -12,6 +12,8 @@ namespace Toystore.Tests.Server.Resp;
 /// </summary>
 internal sealed class RespClient : IAsyncDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2); // longer than any timeout of the door
+
     private readonly Pipe _requests;
     private readonly Pipe _replies;
     private readonly Stream _reader;
@@ -69,14 +71,45 @@ internal sealed class RespClient : IAsyncDisposable
     public Task Served => _served;
 
     /// <summary>Ends when there is something to read, and reads nothing.</summary>
-    public async Task ArrivalAsync() =>
-        _replies.Reader.AdvanceTo((await _replies.Reader.ReadAsync(TestContext.Current.CancellationToken)).Buffer.Start);
+    public Task ArrivalAsync() => BoundedAsync(PeekAsync(), "sent nothing");
 
     /// <summary>
     /// The next reply, a character for each byte: a line as it is, a string alone, an array in brackets; empty if the server has closed the
     /// connection.
     /// </summary>
     public async Task<string> ReplyAsync()
+    {
+        var reply = ReadAsync();
+        await BoundedAsync(reply, "sent no whole reply");
+        return await reply;
+    }
+
+    /// <summary>Closes the connection as a socket does, which the server notices without reading.</summary>
+    public void Leave() => _connection.Abort();
+
+    /// <summary>Closes the connection, and returns when the server has let go of it.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _requests.Writer.CompleteAsync();
+        await BoundedAsync(_served, "kept a closed connection");
+    }
+
+    private static async Task BoundedAsync(Task task, string failure)
+    {
+        try
+        {
+            await task.WaitAsync(Patience, TimeProvider.System, TestContext.Current.CancellationToken);
+        }
+        catch (TimeoutException) when (!task.IsCompleted)
+        {
+            Assert.Fail($"The door has {failure} for {Patience.TotalSeconds} s: look for what the last request of this test waits for.");
+        }
+    }
+
+    private async Task PeekAsync() =>
+        _replies.Reader.AdvanceTo((await _replies.Reader.ReadAsync(TestContext.Current.CancellationToken)).Buffer.Start);
+
+    private async Task<string> ReadAsync()
     {
         var line = await LineAsync();
         if (line.Length == 0 || line[0] is '+' or '-' or ':' or '_')
@@ -95,20 +128,10 @@ internal sealed class RespClient : IAsyncDisposable
         var items = new List<string>();
         for (var left = line[0] == '%' ? 2 * number : number; left > 0; left--)
         {
-            items.Add(await ReplyAsync());
+            items.Add(await ReadAsync());
         }
 
         return $"[{string.Join(' ', items)}]";
-    }
-
-    /// <summary>Closes the connection as a socket does, which the server notices without reading.</summary>
-    public void Leave() => _connection.Abort();
-
-    /// <summary>Closes the connection, and returns when the server has let go of it.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _requests.Writer.CompleteAsync();
-        await _served.WaitAsync(TestContext.Current.CancellationToken);
     }
 
     private async Task<string> LineAsync()
