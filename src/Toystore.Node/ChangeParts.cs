@@ -41,7 +41,7 @@ internal sealed class ChangeParts
         );
         Returned = new ReturnedStores(seams.FormerStores, basis.Cluster, peers, copies.Replica, healing.Pace, seams.Time, seams.Log);
         _absences = new AbsenceTimes(basis.Self, node => membership?.VerdictOf(node), seams.Store, seams.Time);
-        healing.Rounds.Standing = Standing;
+        healing.Rounds.Standing = ReportAndCloseIfEmptied;
     }
 
     public Succession Succession { get; }
@@ -54,7 +54,7 @@ internal sealed class ChangeParts
     public MoveDriver Driver(ChangeTopology change, TimeSpan? removeAfter)
     {
         var (cluster, seams) = (_basis.Cluster, _basis.Seams);
-        var calls = new StandingCalls(() => cluster.Now, _peers, Standing, seams.Moves.Answer, seams.Time);
+        var calls = new StandingCalls(() => cluster.Now, _peers, ReportAndCloseIfEmptied, seams.Moves.Answer, seams.Time);
         return new MoveDriver(
             _basis.Self,
             () => cluster.Now.Topology,
@@ -71,7 +71,7 @@ internal sealed class ChangeParts
 
     // Reports under the settled topology, which exchanges follow, too. What this node knows under a later topology counts once its reports
     // name that one.
-    private RoundsAnswer.Standing Standing()
+    private RoundsAnswer.Standing ReportAndCloseIfEmptied()
     {
         var (settled, (gained, stayed), state) = (Succession.Settled, _copies.Known.Standing, _basis.Seams.Store.State);
         var owned = settled.Ring.SlotsOf(settled.Self).Length;

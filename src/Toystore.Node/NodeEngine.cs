@@ -232,6 +232,7 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         await _seams.Network.DisposeAsync();
         await _copies.Life.CloseAsync();
+        _requests.Coordination.IsClosed = true;
         await _seams.Store.DisposeAsync();
         _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();

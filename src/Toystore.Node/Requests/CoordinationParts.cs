@@ -30,6 +30,13 @@ internal sealed record CoordinationParts(
     /// <summary>The writes that other nodes have forwarded to this one.</summary>
     public Handover Handover { get; } = new();
 
+    /// <summary>True once the node closes its store. A request that outlasts the node then fails without a fault of the disk.</summary>
+    public bool IsClosed
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The source of random numbers.</summary>
     public required NodeRandom Random { get; init; }
 

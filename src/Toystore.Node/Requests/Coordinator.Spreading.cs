@@ -421,6 +421,10 @@ internal sealed partial class Coordinator
                 NotDoneReason.Unavailable,
                 "What it had stored at first was read and replaced before all owners had it, or cannot be told from other values that nobody has replaced."
             ),
+            CopyRefusal.NotWritable or CopyRefusal.Unreadable when parts.IsClosed => new(
+                NotDoneReason.Unavailable,
+                "The node has stopped; nothing was written. Ask another node."
+            ),
             CopyRefusal.NotWritable when reason != StoreWrite.Failed => new(
                 ReasonOf(reason),
                 parts.Store.State.Problem

@@ -184,6 +184,21 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
+    public void A_write_that_outlasts_its_node_does_not_blame_the_disk() => TestCluster.Run(new ClusterShape(1), async cluster =>
+        {
+            var store = cluster.Nodes[0].Store;
+            store.HoldReads();
+            var options = new WriteOptions { Timeout = TimeSpan.FromSeconds(60) };
+            var writing = cluster[0].PutAsync("k", TestCluster.Value("v"), options).AsTask();
+            await cluster.StopAsync(0);
+            store.ReleaseReads();
+            Assert.Equal(
+                new WriteOutcome.NotDone(NotDoneReason.Unavailable, "The node has stopped; nothing was written. Ask another node."),
+                await writing
+            );
+        });
+
+    [Fact]
     public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() =>
         TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
