@@ -113,6 +113,12 @@ internal sealed partial class Replica
             var next = new HeldContainer(swept, Unknowing: false);
             storing = Begin(place, current, next, Durability.Os, out trace);
             written = next;
+
+            // A sweep that drops no value of an element changes nothing in its collection, which thousands of arrivals would evict.
+            if (ElementKeys.Has(key.Span) && ValuesOfElement(swept) == ValuesOfElement(current.Container))
+            {
+                trace = trace with { OfCollection = default };
+            }
         }
         finally
         {
@@ -120,6 +126,17 @@ internal sealed partial class Replica
         }
 
         return await FinishAsync(turn, number, storing, default, trace);
+
+        static int ValuesOfElement(Container record)
+        {
+            var values = 0;
+            foreach (var version in record.Siblings)
+            {
+                values += version.Kind == ValueKind.Element ? 1 : 0;
+            }
+
+            return values;
+        }
     }
 
     /// <summary>

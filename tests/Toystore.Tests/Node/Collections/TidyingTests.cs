@@ -52,6 +52,22 @@ public sealed class TidyingTests
             }
         );
 
+    // 4,200 is more than the arrivals that evict a collection.
+    [Fact]
+    public void A_collection_stays_in_memory_while_the_tombstones_of_its_elements_are_swept() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], $"sadd {{t}} last {Members(4200)}");
+                Assert.Equal("4200", await cluster.AskAsync(owners[0], $"srem {{t}} {Members(4200)}"));
+                await cluster.PassAsync(600_000);
+                Assert.Equal(2, await cluster.RecordsAsync(owners[0]));
+                var listings = 0; // a load begins with one
+                cluster.Nodes[owners[0]].Store.Naming = () => Task.FromResult(listings++);
+                Assert.Equal(("[last]", 0), (await cluster.AskAsync(owners[0], "smembers {t}"), listings));
+            }
+        );
+
     [Fact]
     public void A_collection_begins_empty_where_one_was_deleted_by_its_key_alone() =>
         Run(
