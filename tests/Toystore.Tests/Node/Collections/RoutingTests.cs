@@ -43,11 +43,8 @@ public sealed class RoutingTests
         Run(
             async (cluster, owners) =>
             {
-                var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
-                var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
-                await cluster.PassAsync(1500);
-                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
-                await cluster.PassAsync(15_000);
+                var (link, waiting) = (cluster.Link(owners[1], owners[0]), WaitBehindSilenceAsync(cluster, owners));
+                await cluster.PassAsync(16_500);
                 (link.Rule, link.Believed) = (static _ => Passage.Deliver, null);
                 Assert.Equal("1", await cluster.AskAsync(owners[2], "rpush {t} item"));
                 Assert.Equal("[{t} item]", Asking.Text(await waiting));
@@ -59,11 +56,8 @@ public sealed class RoutingTests
         Run(
             async (cluster, owners) =>
             {
-                var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
-                var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
-                await cluster.PassAsync(1500);
-                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
-                await cluster.PassAsync(25_000);
+                var waiting = WaitBehindSilenceAsync(cluster, owners);
+                await cluster.PassAsync(26_500);
                 Assert.False(waiting.IsCompleted);
                 await cluster.PassAsync(15_000);
                 Assert.True(waiting.IsCompleted);
@@ -165,4 +159,14 @@ public sealed class RoutingTests
             Assert.Contains("toystore cluster upgrade --finish", refused.Text, StringComparison.Ordinal);
             Assert.Equal(0, await cluster.RecordsAsync(0));
         });
+
+    // Waits for an item at the second owner. The first one falls silent after 1.5 s.
+    private static async Task<Reply> WaitBehindSilenceAsync(TestCluster cluster, int[] owners)
+    {
+        var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
+        var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
+        await cluster.PassAsync(1500);
+        (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+        return await waiting;
+    }
 }
