@@ -7,6 +7,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Copies;
@@ -169,6 +170,21 @@ public sealed class ReplicaFloorTests
             await world.Floors.RaiseAsync([(S, new HybridTime(7))]);
             Assert.Null(await world.Replica.SweepAsync(K, lastWriteWins: false));
             await world.AssertTreeAsync();
+        });
+
+    [Theory]
+    [InlineData(ValueKind.Tombstone, 0)]
+    [InlineData(ValueKind.Element, 1)]
+    public void A_purge_tells_the_collection_of_an_element_only_if_it_drops_a_value(ValueKind kind, int expected) =>
+        Run(async world =>
+        {
+            var (key, dot, told) = (ThreeOwners.Added.Key, new Dot(A, new HybridTime(5)), 0);
+            var record = Container.Absent(default).Put(new Sibling(dot, default, kind: kind), default);
+            await (await world.Replica.MergeAsync(key, record, Durability.Fsync, completes: false)).Stored;
+            await world.Floors.RaiseAsync([(Slot.Of(key), dot.Time)]);
+            world.Replica.CollectionChanged = _ => told++;
+            Assert.Equal(StoreWrite.Done, await world.Replica.PurgeAsync(key, isOrphan: static _ => true));
+            Assert.Equal(expected, told);
         });
 
     [Fact]

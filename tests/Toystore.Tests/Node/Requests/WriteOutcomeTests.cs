@@ -183,15 +183,21 @@ public sealed class WriteOutcomeTests
             );
         });
 
-    [Fact]
-    public void A_write_that_outlasts_its_node_does_not_blame_the_disk() => TestCluster.Run(new ClusterShape(1), async cluster =>
+    // The first unsynced write of a process waits for the record that announces it.
+    [Theory]
+    [InlineData(WriteDurability.Fsync)]
+    [InlineData(WriteDurability.Os)]
+    public void A_write_that_outlasts_its_node_does_not_blame_the_disk(WriteDurability durability) =>
+        TestCluster.Run(new ClusterShape(1), async cluster =>
         {
             var store = cluster.Nodes[0].Store;
             store.HoldReads();
-            var options = new WriteOptions { Timeout = TimeSpan.FromSeconds(60) };
+            store.HoldWrites();
+            var options = new WriteOptions { Timeout = TimeSpan.FromSeconds(60), Durability = durability };
             var writing = cluster[0].PutAsync("k", TestCluster.Value("v"), options).AsTask();
             await cluster.StopAsync(0);
             store.ReleaseReads();
+            store.ReleaseWrites();
             Assert.Equal(
                 new WriteOutcome.NotDone(NotDoneReason.Unavailable, "The node has stopped; nothing was written. Ask another node."),
                 await writing
