@@ -9,6 +9,7 @@ internal static class RedisCollections
 {
     private const int FirstPort = 20_700;
     private const int Requests = 60_000;
+    private const int RoundsOfSizes = 5;
     private const int SmallHashes = 100_000;
     private const int FilledAtOnce = 1000;
     private const string Any = "__rand_int__"; // redis-benchmark puts twelve digits there
@@ -82,7 +83,10 @@ internal static class RedisCollections
         await CostAsync(cluster, write, 1, 5 * SmallHashes);
         var costs = $"{await CostsAsync(cluster, write, read)}, {MemoryOf(cluster)}";
         await RestartAsync(cluster);
-        await output.WriteLineAsync($"{SmallHashes:N0} small hashes: {costs}; after a restart {await CostsAsync(cluster, read)}");
+        var cold = await CostAsync(cluster, read, 1, Requests);
+        await output.WriteLineAsync(
+            string.Create(CultureInfo.InvariantCulture, $"{SmallHashes:N0} small hashes: {costs}; after a restart HGETALL {cold:0} µs")
+        );
         return 0;
     }
 
@@ -94,7 +98,6 @@ internal static class RedisCollections
         var began = Stopwatch.GetTimestamp();
         await FillAsync(connection.GetDatabase(), verb, "k", size);
         var rate = size / Stopwatch.GetElapsedTime(began).TotalSeconds;
-        await CostsAsync(cluster, loads); // compiles their code
         var costs = $"{await CostsAsync(cluster, loads)}, {MemoryOf(cluster)}";
         await RestartAsync(cluster);
         using var again = await ConnectAsync(cluster);
@@ -111,16 +114,7 @@ internal static class RedisCollections
     // The first load is the one that the others are compared with.
     private static async Task CompareAsync(TextWriter output, (BenchCluster Cluster, int Rounds, int Pipeline) setting, params Load[] loads)
     {
-        var found = Array.ConvertAll(loads, static _ => new List<double>());
-        for (var round = -1; round < setting.Rounds; round++) // the first one compiles their code
-        {
-            foreach (var (load, each) in loads.Zip(found))
-            {
-                var cost = await CostAsync(setting.Cluster, load, setting.Pipeline, Requests);
-                each.AddRange(round < 0 ? [] : [cost]);
-            }
-        }
-
+        var found = await InTurnAsync(setting, loads);
         foreach (var (load, each) in loads.Zip(found))
         {
             var times = BenchCluster.Median(each.Zip(found[0], static (its, plain) => its / plain));
@@ -135,14 +129,30 @@ internal static class RedisCollections
 
     private static async Task<string> CostsAsync(BenchCluster cluster, params Load[] loads)
     {
-        var costs = new List<string>();
-        foreach (var load in loads)
+        var found = await InTurnAsync((cluster, RoundsOfSizes, 1), loads);
+        return string.Join(", ", loads.Zip(found, Summary));
+
+        static string Summary(Load load, List<double> costs) =>
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{load.Name} {BenchCluster.Median(costs):0} µs ({costs.Min():0} to {costs.Max():0})"
+            );
+    }
+
+    // Returns the costs of each load, round by round. One round is too few: a scrub or a compaction may fall into it.
+    private static async Task<List<double>[]> InTurnAsync((BenchCluster Cluster, int Rounds, int Pipeline) setting, Load[] loads)
+    {
+        var found = Array.ConvertAll(loads, static _ => new List<double>());
+        for (var round = -1; round < setting.Rounds; round++) // the first one compiles their code
         {
-            var cost = await CostAsync(cluster, load, 1, Requests);
-            costs.Add(string.Create(CultureInfo.InvariantCulture, $"{load.Name} {cost:0} µs"));
+            foreach (var (load, each) in loads.Zip(found))
+            {
+                var cost = await CostAsync(setting.Cluster, load, setting.Pipeline, Requests);
+                each.AddRange(round < 0 ? [] : [cost]);
+            }
         }
 
-        return string.Join(", ", costs);
+        return found;
     }
 
     // Returns the processor time of all nodes for one request, in microseconds.
