@@ -4,6 +4,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class WriteMutations
 {
     private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
+    private const string Conditional = "src/Toystore.Node/Requests/Coordinator.Conditional.cs";
     private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
     private const string Gathering = "src/Toystore.Node/Requests/WriteGathering.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
@@ -83,7 +84,7 @@ internal static class WriteMutations
                 "            if (IsPlanted)\n            {\n                return;\n            }\n\n            var queue = _held[key];"
             ),
             new Edit( // without it the second one would notice when it writes, and look again
-                Coordinator,
+                Conditional,
                 "{ MadeOf = isRetry ? null : current.Context }",
                 "{ MadeOf = isRetry || IsPlanted ? null : current.Context }"
             )
@@ -92,7 +93,7 @@ internal static class WriteMutations
             "condition-checked-by-too-few",
             "A conditional write reads R owners where R + W > N does not hold.",
             new Edit(
-                Coordinator,
+                Conditional,
                 "var reading = await _reader.ReadAsync(cluster, key, request.Quorums.Strict.Reads, sloppy: false, request.Deadline,",
                 "var reading = await _reader.ReadAsync(cluster, key, IsPlanted ? request.Quorums.Reads : request.Quorums.Strict.Reads, sloppy: false, request.Deadline,"
             )
@@ -110,7 +111,7 @@ internal static class WriteMutations
             "retried-condition-replaces-more",
             "The retry of a conditional write replaces what has come beside it since.",
             new Edit(
-                Coordinator,
+                Conditional,
                 "seen.Join(isRetry ? since : current.Context);",
                 "seen.Join(isRetry && !IsPlanted ? since : current.Context);"
             )
