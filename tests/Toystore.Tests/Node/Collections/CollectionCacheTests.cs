@@ -35,6 +35,26 @@ public sealed class CollectionCacheTests
         await thirdGrows;
     }
 
+    [Theory]
+    [InlineData(4096, false, true)]
+    [InlineData(4097, false, false)]
+    [InlineData(4097, true, true)]
+    public void More_than_4096_arrivals_evict_a_collection_unless_it_is_being_loaded(int arrivals, bool isLoading, bool stays)
+    {
+        var cached = Loading("queue");
+        if (!isLoading)
+        {
+            End(cached);
+        }
+
+        for (var name = 0; name < arrivals; name++)
+        {
+            _cache.NoteArrival(cached.Records.KeyOf(new Element(BitConverter.GetBytes(name), default)));
+        }
+
+        Assert.Equal(stays, _cache.Find("queue") is not null);
+    }
+
     private CachedCollection Loading(string key)
     {
         var cached = new CachedCollection(key, [1], new Collection(KeyType.Hash), since: 0) { Loading = new TaskCompletionSource().Task };
