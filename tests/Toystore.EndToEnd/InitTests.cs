@@ -27,7 +27,6 @@ public sealed class InitTests : RealProcessTests
             .Replace("/etc/toystore", Root, StringComparison.Ordinal)
             .Replace("/var/lib/toystore", Root, StringComparison.Ordinal);
         await File.WriteAllTextAsync(unit, text, Cancel);
-        await VerifyAsync(unit);
 
         var environment = File.ReadLines(Path.Combine(Root, "toystore.env"))
             .Where(line => line[0] != '#')
@@ -57,15 +56,14 @@ public sealed class InitTests : RealProcessTests
         (await AskAsync(token, "put", "greeting", "hello", "--node", hosts[0] + ":8101")).Expect(0); // takes its place: the policy of new clusters
         Assert.Equal("hello", (await AskAsync(token, "get", "greeting", "--node", hosts[2] + ":8101")).Expect(0).Output.TrimEnd());
         (await AskAsync("wrong", "get", "greeting", "--node", hosts[2] + ":8101")).Expect(2);
+        await VerifyAsync(unit); // last, so that the rest is tested on a machine without systemd
     }
 
     [Fact]
     public async Task Kubernetes_own_tool_puts_the_manifests_together()
     {
-        const string Kubectl = "/usr/bin/kubectl";
-        Assert.SkipUnless(File.Exists(Kubectl), $"There is no {Kubectl} on this machine.");
         (await ToystoreAsync("init", Root, "--for", "kubernetes")).Expect(0);
-        var manifests = (await Keep(RunningProcess.Start(Kubectl, ["kustomize", Root])).EndAsync(Cancel)).Expect(0).Output; // talks to no cluster
+        var manifests = (await Keep(RunningProcess.Start("kubectl", ["kustomize", Root])).EndAsync(Cancel)).Expect(0).Output; // talks to no cluster
         Assert.All((string[])["ConfigMap", "Secret", "Service", "StatefulSet", "PodDisruptionBudget"], kind =>
             Assert.Contains($"kind: {kind}\n", manifests, StringComparison.Ordinal)
         );
@@ -76,19 +74,7 @@ public sealed class InitTests : RealProcessTests
 
     private async Task VerifyAsync(string unit)
     {
-        const string Judge = "/usr/bin/systemd-analyze";
-        if (File.Exists(Judge))
-        {
-            var verdict = (
-                await Keep(
-                        RunningProcess.Start(
-                            Judge,
-                            ["verify", "--man=no", "--recursive-errors=no", unit.Replace("@", "@n1", StringComparison.Ordinal)]
-                        )
-                    )
-                    .EndAsync(Cancel)
-            ).Expect(0);
-            Assert.Equal("", verdict.Error);
-        }
+        string[] words = ["verify", "--man=no", "--recursive-errors=no", unit.Replace("@", "@n1", StringComparison.Ordinal)];
+        Assert.Equal("", (await Keep(RunningProcess.Start("systemd-analyze", words)).EndAsync(Cancel)).Expect(0).Error);
     }
 }

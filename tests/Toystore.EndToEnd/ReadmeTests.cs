@@ -10,6 +10,7 @@ public sealed class ReadmeTests : RealProcessTests
     [Fact]
     public async Task The_commands_of_the_readme_and_the_tour_print_what_they_say()
     {
+        Machine.RequireProgram("curl");
         var commands = new List<ReadmeCommand>();
         var pages = new List<string>();
         foreach (var page in (string[])["README.md", "docs/tour.md"])

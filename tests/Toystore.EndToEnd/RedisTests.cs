@@ -235,6 +235,8 @@ public sealed class RedisTests : RealProcessTests
     [Fact]
     public async Task Ioredis_node_redis_and_redis_py_drive_a_cluster_notice_nothing_while_it_grows_and_go_on_when_their_node_dies()
     {
+        var python = await Start(Machine.RequireProgram("/usr/bin/python3"), ["-c", "import redis"]).EndAsync(Cancel);
+        Machine.Require(python.ExitCode == 0, "This test needs Python's redis. ./check installs it, or prints the command that does.");
         var folder = Directory.CreateDirectory(Path.Combine(Root, "clients")).FullName;
         foreach (var file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Redis", "clients")))
         {

@@ -1,6 +1,9 @@
 namespace Toystore.Tests;
 
-/// <summary>A clock that stands still until it is told to go on; timers fire on the thread that says so, in order.</summary>
+/// <summary>
+/// A manual clock for tests that need more than <see cref="FakeTimeProvider"/> offers: they inspect the armed timers, skip time without
+/// firing them, or need each timer to fire at its own due time.
+/// </summary>
 internal sealed class ManualTime : TimeProvider
 {
     private readonly Lock _gate = new();

@@ -6,8 +6,6 @@ namespace Toystore.EndToEnd.Console;
 /// <summary>A real browser without a window, that somebody sits at who is patient.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
-    private static readonly string[] Programs = ["chromium", "chromium-browser", "google-chrome"];
-
     /// <summary>
     /// How long to wait for something on a page. Pages show what has happened within seconds; a busy machine takes longer.
     /// </summary>
@@ -23,13 +21,7 @@ internal sealed class Browser : IAsyncDisposable
 
     public static async Task<Browser> StartAsync()
     {
-        var program = Programs
-            .SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, name)))
-            .FirstOrDefault(File.Exists);
-        Assert.True(
-            program is not null,
-            "There is no Chromium on the PATH, and the web console cannot be looked at without: apt-get install chromium"
-        );
+        var program = Machine.RequireProgram("chromium", "chromium-browser", "google-chrome");
         var playwright = await Playwright.CreateAsync();
         return new Browser(
             playwright,

@@ -36,11 +36,8 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     /// <summary>Makes one.</summary>
     public static async Task<PrivateNetwork> CreateAsync(CancellationToken cancellationToken)
     {
-        foreach (var program in (string[])["ip", "iptables"])
-        {
-            Assert.True(IsThere(program), $"This test needs the command '{program}': apt-get install -y iproute2 iptables");
-        }
-
+        Machine.RequireRoot();
+        Machine.RequireProgram("iptables");
         await RemoveLeftoversAsync(cancellationToken);
         var taken = NetworkInterface
             .GetAllNetworkInterfaces()
@@ -88,13 +85,6 @@ internal sealed class PrivateNetwork : IAsyncDisposable
 
     private static string Address(int network, int host) =>
         FormattableString.Invariant($"198.18.{network >> 6}.{((network & 63) << 2) + host}");
-
-    private static bool IsThere(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Append("/usr/sbin")
-            .Append("/sbin")
-            .Any(folder => File.Exists(Path.Combine(folder, program)));
 
     private static async Task RemoveLeftoversAsync(CancellationToken cancellationToken)
     {

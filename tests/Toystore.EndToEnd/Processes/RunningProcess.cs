@@ -45,7 +45,7 @@ internal sealed class RunningProcess : IAsyncDisposable
 
     /// <summary>
     /// Starts a program. Nothing is left of the settings that whoever runs the tests may have in the environment. What it is given on its
-    /// input may be nothing.
+    /// input may be nothing. The test is skipped if the program is not installed.
     /// </summary>
     public static RunningProcess Start(
         string program,
@@ -55,7 +55,7 @@ internal sealed class RunningProcess : IAsyncDisposable
         params IReadOnlyList<KeyValuePair<string, string>> environment
     )
     {
-        var start = new ProcessStartInfo(program)
+        var start = new ProcessStartInfo(Path.IsPathRooted(program) ? program : Machine.RequireProgram(program))
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

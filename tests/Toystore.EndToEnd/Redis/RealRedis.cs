@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using Toystore.EndToEnd.Processes;
 
@@ -15,19 +14,10 @@ internal static class RealRedis
         params string[] settings
     )
     {
-        RunningProcess server;
-        try
-        {
-            server = RunningProcess.Start(
-                "redis-server",
-                ["--port", $"{port}", "--save", "", "--databases", "1", "--dir", directory, .. settings]
-            );
-        }
-        catch (Win32Exception)
-        {
-            throw new InvalidOperationException("This test needs the command 'redis-server': apt-get install -y redis-server");
-        }
-
+        var server = RunningProcess.Start(
+            "redis-server",
+            ["--port", $"{port}", "--save", "", "--databases", "1", "--dir", directory, .. settings]
+        );
         await Patience.UntilAsync(
             "redis-server answers",
             async () =>

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Node;
-using Toystore.Tests.Client;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Abstractions;
@@ -130,7 +129,7 @@ public sealed class ToystoreExtensionsTests
     [Fact]
     public async Task A_value_that_expires_is_gone_and_stays_so_through_an_update()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var store = new InMemoryToystore(time);
         await store.PutAsync(
             "k",

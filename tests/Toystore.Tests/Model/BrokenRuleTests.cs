@@ -78,6 +78,7 @@ public sealed class BrokenRuleTests
 
     [Theory]
     [MemberData(nameof(CaughtWithin))]
+    [FullCheck]
     public void Random_runs_catch_a_broken_rule(bool hasMoves, string broken, int seeds)
     {
         var rule = Enum.Parse<Broken>(broken);

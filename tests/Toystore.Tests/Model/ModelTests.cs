@@ -13,6 +13,7 @@ public sealed class ModelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Slow]
     public void No_run_breaks_a_promise(bool hasMoves)
     {
         var first = Setting("TOYSTORE_MODEL_SEED", 0);

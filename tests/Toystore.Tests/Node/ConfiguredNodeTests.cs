@@ -167,6 +167,7 @@ public sealed class ConfiguredNodeTests
     }
 
     [Fact]
+    [Integration]
     public void A_node_alone_needs_no_settings_while_its_application_is_developed()
     {
         var directory = Directory.CreateTempSubdirectory("toystore-test-").FullName;

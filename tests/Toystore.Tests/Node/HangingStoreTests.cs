@@ -4,7 +4,6 @@ using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Copies;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Toystore.Node;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 

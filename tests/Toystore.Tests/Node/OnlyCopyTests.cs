@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 
@@ -54,6 +53,7 @@ public sealed class OnlyCopyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Slow]
     public async Task A_damaged_record_is_a_problem_of_the_node_until_it_is_written_anew()
     {
         await UntilAsync(hasProblem: true);

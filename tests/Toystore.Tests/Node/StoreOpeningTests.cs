@@ -1,17 +1,17 @@
 using Toystore.Node;
 using Toystore.Node.Copies;
 using Toystore.Storage;
-using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage;
 
 namespace Toystore.Tests.Node;
 
 /// <summary>Stores whose files are damaged, and what becomes of them.</summary>
+[Integration]
 public sealed class StoreOpeningTests : IDisposable
 {
     private static readonly StoreKey Place = StoreKey.Data("key");
     private readonly TemporaryDirectory _temporary = new();
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
 
     public void Dispose() => _temporary.Dispose();
 

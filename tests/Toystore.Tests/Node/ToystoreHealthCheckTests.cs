@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Toystore.Node;
-using Toystore.Tests.Server.Http;
 
 namespace Toystore.Tests.Node;
 

@@ -11,12 +11,13 @@ using Toystore.Tests.Storage;
 namespace Toystore.Tests.Node;
 
 /// <summary>Secrets under a disk key, in a real store whose files are searched for them.</summary>
+[Integration]
 public sealed class WrappingStoreTests : IDisposable
 {
     private static readonly StoreKey[] Places = [HostedAcceptor.Place, MembershipRecords.KeysKey];
 
     private readonly TemporaryDirectory _files = new();
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32); // random, so that compression leaves it as it is
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -155,7 +156,7 @@ public sealed class WrappingStoreTests : IDisposable
         disk.Rule = static _ => StoreWrite.ReadOnly;
         await using var store = await WrappingStore.OpenAsync(disk, KeyOf("b"), KeyOf("a"), TimeProvider.System, _log, Cancel);
         await HasSecretsAsync(store);
-        Assert.Contains("the secrets stay as they were", Assert.Single(_log.Lines).Text, StringComparison.Ordinal);
+        Assert.Contains("the secrets stay as they were", Assert.Single(_log.Records).Message, StringComparison.Ordinal);
     }
 
     [Fact]

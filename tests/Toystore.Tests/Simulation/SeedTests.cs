@@ -7,6 +7,7 @@ namespace Toystore.Tests.Simulation;
 /// <summary>
 /// Seeds that once failed, each under the name of what must hold (docs/simulation.md says how one gets here), and what holds for any seed.
 /// </summary>
+[Slow]
 public sealed class SeedTests
 {
     [Fact]
@@ -184,6 +185,7 @@ public sealed class SeedTests
 
     // A campaign is worth something only if all of it happens.
     [Fact]
+    [FullCheck]
     public void In_twelve_seeds_writes_end_in_every_way_and_reads_find_something_or_fail()
     {
         var runs = Enumerable.Range(1, 12).Select(seed => SimulationRun.Run((ulong)seed).Figures).ToList();

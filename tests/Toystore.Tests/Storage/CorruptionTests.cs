@@ -5,6 +5,7 @@ using Toystore.Storage;
 
 namespace Toystore.Tests.Storage;
 
+[Integration]
 public sealed class CorruptionTests : IDisposable
 {
     private const int Records = 200;

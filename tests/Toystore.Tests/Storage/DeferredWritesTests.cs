@@ -6,6 +6,7 @@ namespace Toystore.Tests.Storage;
 
 /// <summary>Small records are in the log and in memory long before the database has them. Nobody can tell.</summary>
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed class DeferredWritesTests : IDisposable
 {
     private const int Large = RecordFormat.SmallBytesMax;
@@ -208,7 +209,7 @@ public sealed class DeferredWritesTests : IDisposable
     public async Task Scans_show_unsaved_records_on_a_disk_so_full_that_the_database_takes_none()
     {
         using var disk = new SmallDisk(mebibytes: 64);
-        var time = new ManualTime(); // the store does not notice that the disk is full until it moves
+        var time = new FakeTimeProvider(); // the store does not notice that the disk is full until it moves
         await using var store = await OpenWithRefusingDatabaseAsync(disk, time);
         await WriteAsync(store, 2, 4, "k"); // the last page of the log has room
         Assert.Equal(StoreWrite.Full, await store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("k")), Durability.Os, Cancel));
@@ -224,7 +225,7 @@ public sealed class DeferredWritesTests : IDisposable
     public async Task A_listing_fails_rather_than_leave_out_names_that_the_database_has_refused()
     {
         using var disk = new SmallDisk(mebibytes: 64);
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var store = await OpenWithRefusingDatabaseAsync(disk, time);
         await WriteAsync(store, 2, 4, "new"); // the last page of the log has room
         time.Advance(TimeSpan.FromSeconds(1)); // the store notices that the disk is full, and does not open for writing again
@@ -267,7 +268,7 @@ public sealed class DeferredWritesTests : IDisposable
     }
 
     // Writes the key "k", and fills the disk. RocksDB takes no writes once it has failed to write a sorted file.
-    private async Task<RocksDbStore> OpenWithRefusingDatabaseAsync(SmallDisk disk, ManualTime time)
+    private async Task<RocksDbStore> OpenWithRefusingDatabaseAsync(SmallDisk disk, FakeTimeProvider time)
     {
         var store = RocksDbStore.Open(
             new RocksDbStoreOptions

@@ -3,10 +3,11 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Storage;
 
+[Integration]
 public sealed class FullDiskTests : IDisposable
 {
     private readonly SmallDisk _disk = new(mebibytes: 64);
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -2,6 +2,7 @@ using Toystore.Storage;
 
 namespace Toystore.Tests.Storage;
 
+[Integration]
 public sealed class GatheredWritesTests
 {
     [Fact]

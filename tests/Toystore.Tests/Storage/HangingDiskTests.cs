@@ -3,10 +3,11 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Storage;
 
+[Integration]
 public sealed class HangingDiskTests : IDisposable
 {
     private readonly PowerCutDisk _disk = new();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -6,6 +6,7 @@ using Toystore.Storage;
 namespace Toystore.Tests.Storage;
 
 /// <summary>How large records lie in RocksDB: their bodies apart from their heads.</summary>
+[Integration]
 public sealed class LargeRecordTests : IDisposable
 {
     private static readonly StoreKey A = StoreKey.Data("a");

@@ -9,6 +9,7 @@ namespace Toystore.Tests.Storage;
 /// What a process that died, or a machine that lost power, leaves: the files as they were, the log ending anywhere behind what was synced.
 /// Each test takes a copy of the files of an open store and cuts or damages the log in it.
 /// </summary>
+[Integration]
 public sealed class LogRecoveryTests : IAsyncDisposable
 {
     private const int Writes = 12;

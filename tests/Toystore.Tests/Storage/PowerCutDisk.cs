@@ -12,11 +12,14 @@ internal sealed partial class PowerCutDisk : IDisposable
     private const uint Shutdown = 0x8004587D; // EXT4_IOC_SHUTDOWN
     private const uint WithoutItsLog = 2; // EXT4_GOING_FLAGS_NOLOGFLUSH
 
-    private readonly TemporaryDirectory _temporary = new();
+    private readonly TemporaryDirectory _temporary;
     private int _mounts;
 
     public PowerCutDisk()
     {
+        Machine.RequireRoot();
+        Machine.RequireProgram("mkfs.ext4");
+        _temporary = new();
         using (var image = File.Create(Image))
         {
             image.SetLength(Mebibytes << 20);

@@ -1,16 +1,12 @@
 using System.Collections.Concurrent;
 using System.Runtime.Versioning;
-using Toystore.Cli.Init;
-using Toystore.Cli.Serve;
-using Toystore.Core;
 using Toystore.Storage;
-using Toystore.Storage.Rocks;
-using Toystore.Tests.Cli;
 
 namespace Toystore.Tests.Storage;
 
 /// <summary>What is on a disk after it has lost power.</summary>
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed class PowerCutTests : IDisposable
 {
     private readonly PowerCutDisk _disk = new();
@@ -28,41 +24,6 @@ public sealed class PowerCutTests : IDisposable
             _disk.CutPower();
             Assert.Equal(text, File.ReadAllText(_disk["new/directories/file"]));
         }
-    }
-
-    [Fact]
-    public void Who_a_node_is_and_of_which_cluster_is_known_after_its_first_start()
-    {
-        var cluster = ClusterIdFile.ReadOrCreate(_disk["data"], Guid.NewGuid(), "");
-        new OwnId(_disk["data"]).Note(new NodeId(7));
-        _disk.CutPower();
-        Assert.Equal(cluster, ClusterIdFile.ReadOrCreate(_disk["data"], Guid.NewGuid(), ""));
-        Assert.Equal(new NodeId(7), new OwnId(_disk["data"]).Find(null, null, default));
-    }
-
-    [Fact]
-    public async Task The_files_of_a_new_cluster_are_there_once_they_are_said_to_be()
-    {
-        var directory = _disk["new/cluster"];
-        await InitAsync(directory);
-        var written = Read();
-        Assert.Equal(3, written.Count);
-        _disk.CutPower();
-        Assert.Equal(written, Read());
-
-        List<(string, UnixFileMode, string)> Read() =>
-            [.. Directory.GetFiles(directory).Order().Select(file => (file, File.GetUnixFileMode(file), File.ReadAllText(file)))];
-    }
-
-    [Fact]
-    public async Task A_file_of_a_new_cluster_is_whole_as_soon_as_it_has_its_name()
-    {
-        Directory.CreateDirectory(_disk["toystore.env.new"]); // in the way of the second file
-        Assert.NotNull(await Record.ExceptionAsync(() => InitAsync(_disk.Root)));
-        var (mode, text) = (File.GetUnixFileMode(_disk["cluster.json"]), File.ReadAllText(_disk["cluster.json"]));
-        DirectorySync.Sync(_disk.Root); // the names, not what is in the files
-        _disk.CutPower();
-        Assert.Equal((mode, text), (File.GetUnixFileMode(_disk["cluster.json"]), File.ReadAllText(_disk["cluster.json"])));
     }
 
     [Theory]
@@ -104,13 +65,6 @@ public sealed class PowerCutTests : IDisposable
                 Assert.Equal(StoreReadStatus.Found, (await after.GetAsync(StoreKey.Data(key), Cancel)).Status);
             }
         }
-    }
-
-    private static async Task InitAsync(string directory)
-    {
-        using var terminal = new TestTerminal();
-        var plan = InitPlan.InContainers(InitKind.Compose, "3");
-        await new InitFiles(directory).WriteAsync(plan, replaces: false, terminal.Open(), Cancel);
     }
 
     private static async Task WriteAsync(RocksDbStore store, string name, Random random, ConcurrentQueue<string> acknowledged)

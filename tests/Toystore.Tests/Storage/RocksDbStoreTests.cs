@@ -5,6 +5,7 @@ using Toystore.Storage.Rocks;
 
 namespace Toystore.Tests.Storage;
 
+[Integration]
 public sealed class RocksDbStoreTests : IDisposable
 {
     private readonly TemporaryDirectory _temporary = new();

@@ -5,9 +5,14 @@ namespace Toystore.Tests.Storage;
 /// <summary>A file system of its own, of a few MiB, mounted for one test.</summary>
 internal sealed class SmallDisk : IDisposable
 {
-    private readonly DirectoryInfo _mount = Directory.CreateTempSubdirectory("toystore-disk-");
+    private readonly DirectoryInfo _mount;
 
-    public SmallDisk(int mebibytes) => Run($"mount -t tmpfs -o size={mebibytes}m tmpfs {_mount.FullName}");
+    public SmallDisk(int mebibytes)
+    {
+        Machine.RequireRoot();
+        _mount = Directory.CreateTempSubdirectory("toystore-disk-");
+        Run($"mount -t tmpfs -o size={mebibytes}m tmpfs {_mount.FullName}");
+    }
 
     public string this[string name] => Path.Combine(_mount.FullName, name);
 

@@ -569,6 +569,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 }
 
+[Integration]
 public sealed class MemoryStoreConformance : StoreConformance
 {
     protected override IStore OpenNew(string directory) => new MemoryStore();
@@ -576,6 +577,7 @@ public sealed class MemoryStoreConformance : StoreConformance
     protected override IStore OpenCheckpoint(string directory) => MemoryStore.Open(directory);
 }
 
+[Integration]
 public sealed class RocksDbStoreConformance : StoreConformance
 {
     protected override IStore OpenNew(string directory) =>
@@ -584,6 +586,7 @@ public sealed class RocksDbStoreConformance : StoreConformance
     protected override IStore OpenCheckpoint(string directory) => OpenNew(directory);
 }
 
+[Integration]
 public sealed class ShardedRocksDbStoreConformance : StoreConformance
 {
     protected override IStore OpenNew(string directory) =>

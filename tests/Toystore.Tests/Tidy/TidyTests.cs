@@ -32,6 +32,24 @@ public sealed partial class TidyTests
     }
 
     [Fact]
+    public void The_tests_of_the_quick_check_build_nothing_above_Node() =>
+        Assert.DoesNotMatch(
+            @"Toystore\.(Server|Cli|Client|Caching)\.csproj",
+            Sources.Text("tests/Toystore.Tests/Toystore.Tests.csproj")
+                + Sources.Text("tests/Toystore.Simulation/Toystore.Simulation.csproj")
+        );
+
+    [Fact]
+    public void Tests_with_a_process_or_a_real_disk_stay_out_of_the_quick_check() =>
+        Nothing(
+            from path in Sources.Files(["tests/Toystore.Tests"], "Tests.cs")
+            let text = Sources.Text(path)
+            where ProcessOrDisk().IsMatch(text) && !text.Contains("[Integration]\n", StringComparison.Ordinal)
+            select path,
+            "mark the test or its class with [Integration]"
+        );
+
+    [Fact]
     public void Nothing_is_left_for_later() =>
         NoLine(Code, Unfinished(), "finish it, or say in the documentation that it is not there", except: "Tidy/");
 
@@ -143,6 +161,9 @@ public sealed partial class TidyTests
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|Skip\s*=\s*""")]
     private static partial Regex Unfinished();
+
+    [GeneratedRegex(@"\b(TemporaryDirectory|SmallDisk|PowerCutDisk|RedisServer)( _|\()|(CreateTempSubdirectory|Process\.Start)\(")]
+    private static partial Regex ProcessOrDisk();
 
     // Not a layout of bytes or an example, which <code> keeps as it is.
     [GeneratedRegex(@"^\s*//+ (?!.*(\||  |;$))")]

@@ -28,7 +28,7 @@ public sealed class HappyEyeballsTests
         using var connected = await HappyEyeballs.ConnectAsync(
             [First, Second],
             ((IPEndPoint)answers.LocalEndPoint!).Port,
-            new ManualTime(),
+            new FakeTimeProvider(),
             Cancel
         );
         Assert.Equal(Second, ((IPEndPoint)connected.RemoteEndPoint!).Address);

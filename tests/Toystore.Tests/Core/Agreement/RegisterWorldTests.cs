@@ -25,6 +25,7 @@ public sealed class RegisterWorldTests
         };
 
     [Fact]
+    [Slow]
     public void No_run_breaks_a_promise()
     {
         var first = Setting("TOYSTORE_REGISTER_SEED", 0);

@@ -15,6 +15,7 @@ public sealed class ExchangeCodecTests
     private const int AllocatedPerMessage = 3 << 10;
 
     [Fact]
+    [Slow]
     public void Every_message_reads_back_and_writes_as_the_same_bytes()
     {
         foreach (var bytes in Requests())
@@ -184,6 +185,7 @@ public sealed class ExchangeCodecTests
         Assert.True(ExchangeCodec.ReadAnswer(Convert.FromHexString(hex)) is null, why);
 
     [Fact]
+    [Slow]
     public void A_million_mutations_neither_throw_nor_allocate_beyond_the_message_nor_read_as_what_would_not_be_written()
     {
         var random = new Random(20_071_014);

@@ -13,6 +13,7 @@ public sealed class ExchangeCostTests(ITestOutputHelper output)
     private const int Differing = 10_000;
 
     [Fact]
+    [FullCheck]
     public void One_differing_key_among_a_million_costs_less_than_64_KiB()
     {
         var (left, right) = Alike(valueBytes: 100);
@@ -28,6 +29,7 @@ public sealed class ExchangeCostTests(ITestOutputHelper output)
     [Theory]
     [InlineData(100)]
     [InlineData(1000)]
+    [FullCheck]
     public void Ten_thousand_differing_keys_among_a_million_cost_less_than_twice_their_records(int valueBytes)
     {
         var (left, right) = Alike(valueBytes);

@@ -42,6 +42,7 @@ public sealed class ExchangeTests
         );
 
     [Fact]
+    [Slow]
     public void Three_replicas_become_equal_once_each_pair_has_talked_twice() =>
         Writes.Sample(
             writes =>
@@ -61,6 +62,7 @@ public sealed class ExchangeTests
         );
 
     [Fact]
+    [Slow]
     public void What_either_held_before_the_exchange_both_hold_of_every_settled_slot_whatever_is_written_meanwhile() =>
         Gen.Select(Writes, Writes, Gen.Int[1, 5])
             .Sample(

@@ -11,6 +11,7 @@ public sealed class SwimWorldTests
     [Theory]
     [InlineData(10, 1.49)]
     [InlineData(100, 1.57)]
+    [Slow]
     public void A_crash_is_first_noticed_after_one_and_a_half_periods(int members, double periods) =>
         Assert.InRange(SwimMeasures.Detection(1, members, trials: 200).Mean, periods - 0.1, periods + 0.1);
 
@@ -55,6 +56,7 @@ public sealed class SwimWorldTests
     [InlineData(5, 40, true)]
     [InlineData(6, 30, true)]
     [InlineData(7, 100, true)]
+    [Slow]
     public void Two_halves_grow_together_after_an_hour(ulong seed, int members, bool isOpen) =>
         Assert.InRange(SwimMeasures.Split(seed, members, TimeSpan.FromHours(1), isOpen), Seconds(0), Seconds(60));
 

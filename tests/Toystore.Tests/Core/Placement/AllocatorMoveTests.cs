@@ -18,6 +18,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
     [InlineData(2, true, 12)]
     [InlineData(4, true, 12)]
     [InlineData(5, true, 300)]
+    [FullCheck]
     public void Joins_and_leaves_move_little_more_than_they_must_and_keep_loads_even(int zones, bool weighted, int most)
     {
         var random = new Random(1);

@@ -46,6 +46,7 @@ public sealed class AllocatorTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
+    [Slow]
     public void Copies_of_a_slot_are_on_different_members_and_in_different_zones(int count, int zones, bool weighted)
     {
         var members = Clusters.Of(count, zones, weighted);

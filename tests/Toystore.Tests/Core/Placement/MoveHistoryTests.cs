@@ -10,6 +10,7 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Slow]
     public void Whatever_has_happened_ends_settled_balanced_and_spread_over_zones(int seed)
     {
         var past = new RandomPast(seed);
@@ -32,6 +33,7 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [FullCheck]
     public void Over_many_histories_little_more_moves_than_must()
     {
         var (moved, least) = (0, 0);
@@ -48,6 +50,7 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [FullCheck]
     public void Changes_one_after_another_move_little_more_than_they_must()
     {
         var random = new Random(3);

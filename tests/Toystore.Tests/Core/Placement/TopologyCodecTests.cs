@@ -137,9 +137,11 @@ public sealed class TopologyCodecTests
     }
 
     [Fact]
+    [Slow]
     public void A_document_survives_whatever_has_happened_to_its_cluster() => GenPast.Sample(AssertSurvives, iter: 12);
 
     [Fact]
+    [Slow]
     public void Whatever_is_read_is_written_as_the_same_bytes() =>
         Gen.Select(GenPast, Gen.Int[0, int.MaxValue])
             .Sample(
@@ -183,6 +185,7 @@ public sealed class TopologyCodecTests
     [InlineData(48, 1)] // leaving, though it is to own slots of the goal
     [InlineData(49, 0)] // a member since never
     [InlineData(49, 9)] // a member since a document yet to come
+    [Slow]
     public void A_document_that_is_not_valid_is_refused(int offset, byte value)
     {
         var bytes = TopologyCodec.Encode(Clusters.Topology(Clusters.Of(3)).After(new TopologyChange.Join(Clusters.Member(4))));
@@ -259,6 +262,7 @@ public sealed class TopologyCodecTests
 
     [Theory]
     [MemberData(nameof(ContradictionNames))]
+    [Slow]
     public void Parts_that_contradict_each_other_are_no_document(string what)
     {
         var parts = Parts.Of(Moved());
@@ -284,6 +288,7 @@ public sealed class TopologyCodecTests
 
     [Theory]
     [MemberData(nameof(BadRowNames))]
+    [Slow]
     public void A_slot_that_contradicts_itself_is_in_no_document(string what)
     {
         var topology = Moved();

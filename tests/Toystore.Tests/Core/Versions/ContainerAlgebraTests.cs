@@ -74,6 +74,7 @@ public sealed class ContainerAlgebraTests
         );
 
     [Fact]
+    [Slow]
     public void No_superseded_value_lives_on_and_no_concurrent_value_vanishes() =>
         Causality.Steps.Sample(
             steps =>

@@ -111,6 +111,7 @@ public sealed class HybridClockTests
     }
 
     [Fact]
+    [Slow]
     public void Whatever_the_clock_on_the_wall_does_no_dot_is_minted_twice() =>
         Gen.Select(Gen.Enum<Happening>(), Gen.Int[0, 2000])
             .Array[1, 120]

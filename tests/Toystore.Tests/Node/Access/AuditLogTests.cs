@@ -1,9 +1,9 @@
 using Toystore.Core.Access;
 using Toystore.Node.Access;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Access;
 
+[Integration]
 public sealed class AuditLogTests : IDisposable
 {
     private static readonly AuditEntry Change = new("ada", "10.0.0.1:5", "http", "toy|cluster", "ordered");
@@ -40,12 +40,12 @@ public sealed class AuditLogTests : IDisposable
     public async Task A_line_that_the_disk_still_refuses_at_the_stop_goes_to_the_log_of_the_application_and_is_not_retried()
     {
         await File.WriteAllTextAsync(Folder, "", TestContext.Current.CancellationToken);
-        var other = new ListLog();
+        var other = new FakeLogger();
         var log = new AuditLog("n1", new AuditOptions(), new AuditFiles(Folder), TimeProvider.System, other);
         Assert.False(await log.KeepAsync(Change));
         await log.StopAsync();
-        await Storage.Redis.RedisServer.UntilAsync("the line is logged", () => Task.FromResult(other.Lines.Count > 1));
-        Assert.Contains("\"user\":\"ada\"", other.Lines[^1].Text, StringComparison.Ordinal);
+        await Storage.Redis.RedisServer.UntilAsync("the line is logged", () => Task.FromResult(other.Records.Count > 1));
+        Assert.Contains("\"user\":\"ada\"", other.Records[^1].Message, StringComparison.Ordinal);
         File.Delete(Folder);
         await log.FlushAsync();
         Assert.False(Directory.Exists(Folder));
@@ -65,7 +65,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public void A_flood_of_refusals_leaves_room_for_other_lines()
     {
-        var log = new AuditLog("n1", new AuditOptions(), null, new ManualTime(), new ListLog());
+        var log = new AuditLog("n1", new AuditOptions(), null, new FakeTimeProvider(), new FakeLogger());
         Assert.Equal(AuditLog.RefusalsMax, Enumerable.Range(0, 1000).Count(_ => log.Add(Change with { Outcome = "refused" })));
         Assert.True(log.Add(Change));
     }
@@ -121,5 +121,5 @@ public sealed class AuditLogTests : IDisposable
     }
 
     private AuditLog LogOf(AuditOptions? options = null) =>
-        new("n1", options ?? new AuditOptions(), new AuditFiles(Folder), TimeProvider.System, new ListLog());
+        new("n1", options ?? new AuditOptions(), new AuditFiles(Folder), TimeProvider.System, new FakeLogger());
 }

@@ -13,7 +13,7 @@ public sealed class SecretCheckTests
         .Empty.Set("ada", false, ["on", SecretHashes.Derive($"$pbkdf2-sha256$1000${new string('0', 32)}$", "right"u8)], 1)
         .Set("shop", false, ["on", SecretHashes.Quick(Encoding.ASCII.GetBytes(Generated))], 1);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly SecretCheck _check;
 
     public SecretCheckTests() => _check = new SecretCheck(_time);

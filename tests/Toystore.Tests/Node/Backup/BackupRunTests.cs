@@ -217,6 +217,7 @@ public sealed class BackupRunTests
         });
 
     [Fact]
+    [Slow]
     public void Small_packs_and_those_that_are_mostly_outdated_are_packed_anew() =>
         BackupWorld.Run(async world =>
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Toystore.Node.Backup;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Backup;
 
@@ -172,7 +171,7 @@ public sealed class RetentionTests
         {
             var ahead = await world.BackUpAsync() with { Begun = world.Cluster.Time.GetUtcNow().AddYears(1) };
             await world.Archive.WriteAsync(Archive.BackupFile(ahead.Id), ahead, BackupJson.Default.BackupManifest, default);
-            await using var schedule = new BackupSchedule(new(), world.Archive, world.Patient, static () => 0, new ListLog());
+            await using var schedule = new BackupSchedule(new(), world.Archive, world.Patient, static () => 0, new FakeLogger());
             schedule.Start();
             await world.Cluster.PassAsync(1000);
             Assert.NotEqual(ahead.Id, Assert.Single(schedule.State.Backups).Id);
@@ -194,7 +193,7 @@ public sealed class RetentionTests
         {
             await world.FillAsync(5);
             var options = new BackupOptions { Every = TimeSpan.FromMinutes(4), Keep = "5m:all" };
-            var (log, hanging, hangs) = (new ListLog(), new TaskCompletionSource(), false);
+            var (log, hanging, hangs) = (new FakeLogger(), new TaskCompletionSource(), false);
             var first = Schedule(
                 0,
                 new WatchedCluster(world.Node, asked =>
@@ -212,7 +211,7 @@ public sealed class RetentionTests
             await first.DisposeAsync();
             await world.Cluster.PassAsync(150_000);
             Assert.Equal([unfinished], second.State.Backups.Select(static backup => backup.Id));
-            Assert.Equal([2000, 2000], log.Lines.Select(static line => line.Event.Id));
+            Assert.Equal([2000, 2000], log.Records.Select(static line => line.Id.Id));
 
             BackupSchedule Schedule(int position, IClusterBackup node)
             {
@@ -235,7 +234,7 @@ public sealed class RetentionTests
             var old = await world.BackUpAsync() with { Lineage = "another" };
             await world.Archive.WriteAsync(Archive.BackupFile(old.Id), old, BackupJson.Default.BackupManifest, default);
             var options = new BackupOptions { Every = TimeSpan.FromMinutes(1) };
-            await using var schedule = new BackupSchedule(options, world.Archive, world.Patient, static () => 0, new ListLog());
+            await using var schedule = new BackupSchedule(options, world.Archive, world.Patient, static () => 0, new FakeLogger());
             schedule.Start();
             await world.Cluster.PassAsync(100_000);
             Assert.Equal(
@@ -263,7 +262,13 @@ public sealed class RetentionTests
             };
             listener.SetMeasurementEventCallback<double>((_, value, _, _) => age = value);
             listener.Start();
-            await using var schedule = new BackupSchedule(new BackupOptions(), world.Archive, world.Patient, static () => 0, new ListLog());
+            await using var schedule = new BackupSchedule(
+                new BackupOptions(),
+                world.Archive,
+                world.Patient,
+                static () => 0,
+                new FakeLogger()
+            );
             world.Place.ChangesLeft = 0;
             schedule.Publish(meter);
             schedule.Start();

@@ -30,7 +30,7 @@ internal sealed class AgreementNode(NodeId id, MemoryStore kept)
 
     public AccessParts Parts { get; set; } = null!;
 
-    public ListLog Log { get; } = new();
+    public FakeLogger Log { get; } = new();
 
     public StoreLoss? Loss { get; set; }
 
@@ -219,7 +219,7 @@ internal sealed class AgreementWorld
             new FaultyStore(Nodes[node].Store.Kept),
             new NodeRandom(new Random(1)),
             Time,
-            new ListLog()
+            new FakeLogger()
         );
         await acceptor.LoadAsync(null, CancellationToken.None);
         return acceptor.State!;
@@ -242,7 +242,7 @@ internal sealed class AgreementWorld
             it.Log
         );
         agreement.Changed += it.Heard.Add;
-        it.Access = new NodeAccess(new AuditLog($"{it.Id}", new AuditOptions(), null, Time, new ListLog()), Time);
+        it.Access = new NodeAccess(new AuditLog($"{it.Id}", new AuditOptions(), null, Time, new FakeLogger()), Time);
         var seams = new NodeSeams(it.Store, it.Network, Time, new Random(0), it.Log);
         var options = new ToystoreOptions { AccessAge = AccessAge, PeerCertificate = RequiresTls ? "node.pem" : null };
         it.Parts = new AccessParts(agreement, it.Access, options, seams);

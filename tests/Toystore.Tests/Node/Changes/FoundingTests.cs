@@ -35,8 +35,8 @@ public sealed class FoundingTests
             await world.PassAsync(60_000);
             Assert.False(world[0].HasTopology);
             Assert.Contains("n2, n3 cannot be reached (Nothing listens there).", world[0].Agreement.Problem, StringComparison.Ordinal);
-            Assert.Contains(world[0].Log.Lines, line =>
-                line.Text.Contains("n2, n3 cannot be reached (Nothing listens there).", StringComparison.Ordinal)
+            Assert.Contains(world[0].Log.Records, line =>
+                line.Message.Contains("n2, n3 cannot be reached (Nothing listens there).", StringComparison.Ordinal)
             );
         });
 
@@ -201,7 +201,7 @@ public sealed class FoundingTests
 
             await world.PassAsync(20_000);
             Assert.All(world.Nodes, node => Assert.Equal(1, node.Agreement.Edition!.Topology.Quorums.Reads));
-            Assert.DoesNotContain(world[0].Log.Lines, line => line.Text.Contains("in the options", StringComparison.Ordinal));
+            Assert.DoesNotContain(world[0].Log.Records, line => line.Message.Contains("in the options", StringComparison.Ordinal));
         });
 
     [Fact]
@@ -213,8 +213,8 @@ public sealed class FoundingTests
             await world.StartAsync(0, AgreementWorld.Read(options));
             await Pump.SettleAsync();
             Assert.Equal(2, (await world[0].Agreement.First).Quorums.Reads);
-            Assert.Contains(world[0].Log.Lines, line =>
-                line.Text.Contains("R is 2 in the cluster and 3 in the options.", StringComparison.Ordinal)
+            Assert.Contains(world[0].Log.Records, line =>
+                line.Message.Contains("R is 2 in the cluster and 3 in the options.", StringComparison.Ordinal)
             );
         });
 }

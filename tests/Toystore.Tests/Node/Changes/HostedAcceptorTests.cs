@@ -204,7 +204,7 @@ public sealed class HostedAcceptorTests
         new(Seeds.Instance, new AcceptorName(One, default), new Ballot(number, One, 1));
 
     private static HostedAcceptor Of(IStore store, EventLoop loop) =>
-        new(One, Seeds, store, new NodeRandom(new Random(Interlocked.Increment(ref s_processes))), new NodeClock(loop), new ListLog());
+        new(One, Seeds, store, new NodeRandom(new Random(Interlocked.Increment(ref s_processes))), new NodeClock(loop), new FakeLogger());
 
     private static async Task<HostedAcceptor> LoadedAsync(IStore store, EventLoop loop, string? loss = null)
     {

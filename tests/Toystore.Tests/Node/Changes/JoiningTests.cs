@@ -19,6 +19,7 @@ public sealed class JoiningTests
         });
 
     [Fact]
+    [Slow]
     public void Several_newcomers_at_the_same_moment_all_get_in() => AgreementWorld.RunFounded(3, async world =>
         {
             for (var i = 4; i <= 9; i++)

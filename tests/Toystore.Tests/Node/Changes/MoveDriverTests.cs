@@ -64,6 +64,7 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
         });
 
     [Fact]
+    [Slow]
     public void Two_drivers_at_once_do_no_harm() => MoveWorld.Run(4, async world =>
         {
             world.Believes = static (_, _) => false;
@@ -80,6 +81,7 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
         });
 
     [Fact]
+    [Slow]
     public void If_the_first_is_there_and_yet_unable_the_next_one_steps_in() => MoveWorld.Run(4, async world =>
         {
             world.Unable.Add(Moving.Id(1));
@@ -87,10 +89,11 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
             world.Change("n4 leaves.", new TopologyChange.Leave(Moving.Id(4)));
             await world.SettleAsync(atMost: 30 * Minute);
             Assert.Equal(Moving.Id(2), world.Proposers[0]);
-            Assert.Single(world[1].Log.Lines, line => line.Event.Id == 1601);
+            Assert.Single(world[1].Log.Records, line => line.Id == 1601);
         });
 
     [Fact]
+    [Slow]
     public void Slots_that_trickle_in_are_gathered_into_few_documents() => MoveWorld.Run(4, async world =>
         {
             world.Drive(1, 2, 3, 4);
@@ -125,8 +128,8 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
             await world.KillAsync(3);
             await world.PassAsync(60 * Minute);
             Assert.Empty(world.Proposers);
-            var said = Assert.Single(world[1].Log.Lines, line => line.Event.Id == 1603);
-            Assert.Contains("That would leave 2 members for 3 copies", said.Text, StringComparison.Ordinal);
+            var said = Assert.Single(world[1].Log.Records, line => line.Id == 1603);
+            Assert.Contains("That would leave 2 members for 3 copies", said.Message, StringComparison.Ordinal);
         });
 
     [Fact]

@@ -7,7 +7,7 @@ public sealed class MovePaceTests
 {
     private static readonly Epoch Epoch = new(7, 3);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public void It_is_what_was_made_between_two_looks()

@@ -37,7 +37,7 @@ internal sealed class Mover(NodeId id)
 
     public IStore Store { get; } = new MemoryStore();
 
-    public ListLog Log { get; } = new();
+    public FakeLogger Log { get; } = new();
 
     /// <summary>How many slots it can get to know in one go.</summary>
     public int SlotsAtOnce { get; set; } = 1000;

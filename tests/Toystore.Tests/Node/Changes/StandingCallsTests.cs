@@ -23,7 +23,7 @@ public sealed class StandingCallsTests
             new Answering(),
             () => Standing(1),
             TimeSpan.FromSeconds(1),
-            new ManualTime()
+            new FakeTimeProvider()
         );
         Assert.Equal(1, (await calls.AskAsync(new NodeId(1), CancellationToken.None))!.Moves.BytesPerSlot);
         Assert.Equal(2, (await calls.AskAsync(new NodeId(2), CancellationToken.None))!.Moves.BytesPerSlot);

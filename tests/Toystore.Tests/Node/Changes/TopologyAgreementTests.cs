@@ -179,7 +179,7 @@ public sealed class TopologyAgreementTests
             await world.PassAsync(30_000);
             Assert.True(world[0].HasTopology);
             Assert.Equal(world[1].Agreement.Newest, world[0].Agreement.Newest);
-            Assert.Contains(world[0].Log.Lines, line => line.Text.Contains("toystore topology force", StringComparison.Ordinal));
+            Assert.Contains(world[0].Log.Records, line => line.Message.Contains("toystore topology force", StringComparison.Ordinal));
         });
 
     [Fact]

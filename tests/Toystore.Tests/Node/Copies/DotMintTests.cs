@@ -89,5 +89,5 @@ public sealed class DotMintTests
         Assert.Equal(20_000, dots.SelectMany(each => each).Distinct().Count());
     }
 
-    private DotMint Create(TimeProvider time) => new(Self, time, _random, SkewMax, new ListLog());
+    private DotMint Create(TimeProvider time) => new(Self, time, _random, SkewMax, new FakeLogger());
 }

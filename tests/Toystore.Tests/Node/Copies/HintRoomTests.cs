@@ -10,7 +10,7 @@ public sealed class HintRoomTests
     [Fact]
     public void Pages_are_taken_one_after_another_at_the_rate_whoever_sends_them()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
         Assert.Equal([0.0, 0.5, 1.0, 1.5], Enumerable.Range(0, 4).Select(_ => Granted(room.Ask(Page))));
         time.Advance(TimeSpan.FromSeconds(1));
@@ -20,7 +20,7 @@ public sealed class HintRoomTests
     [Fact]
     public void Who_would_have_to_wait_too_long_is_told_when_to_ask_again()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
         for (var i = 0; i < 5; i++)
         {
@@ -36,7 +36,7 @@ public sealed class HintRoomTests
     [Fact]
     public void After_a_pause_nothing_is_made_up_for()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
         room.Ask(Page);
         time.Advance(TimeSpan.FromHours(1));
@@ -46,7 +46,7 @@ public sealed class HintRoomTests
     [Fact]
     public void Where_clients_of_the_sender_would_notice_it_a_page_takes_longer()
     {
-        var room = new HintRoom(1 << 20, new ManualTime());
+        var room = new HintRoom(1 << 20, new FakeTimeProvider());
         Assert.Equal([0.0, 2.0], Enumerable.Range(0, 2).Select(_ => Granted(room.Ask(Page with { Share = 16 }))));
     }
 
@@ -55,7 +55,7 @@ public sealed class HintRoomTests
     [InlineData(int.MinValue, long.MinValue, 255)]
     public void Nobody_who_asks_for_too_much_holds_up_the_others_for_long(int hints, long bytes, byte share)
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
         Assert.Equal(0, Granted(room.Ask(new PeerRequest.AskRoom(hints, bytes, share))));
         time.Advance(TimeSpan.FromSeconds(10));

@@ -402,7 +402,7 @@ public sealed class HintStoreTests
         {
             _limits = limits;
             Time = new NodeClock(loop);
-            Mint = new DotMint(new NodeId(9), Time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), new ListLog());
+            Mint = new DotMint(new NodeId(9), Time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), new FakeLogger());
             HintStore = Create(load: true);
         }
 
@@ -421,11 +421,11 @@ public sealed class HintStoreTests
             var hintStore = new HintStore(
                 Store,
                 Mint,
-                new CopyRules(Mint, new SiblingLimits(25, 100, 1 << 20), new ListLog()) { Cluster = cluster },
+                new CopyRules(Mint, new SiblingLimits(25, 100, 1 << 20), new FakeLogger()) { Cluster = cluster },
                 _limits,
                 new NodeCounters(),
                 Time,
-                new ListLog()
+                new FakeLogger()
             );
             if (load)
             {

@@ -49,7 +49,7 @@ public sealed class KnownSlotsMovesTests
             }
             else
             {
-                known = new KnownSlots(store, new Ring(back), Moving.Id(1), new NodeClock(loop), new ListLog());
+                known = new KnownSlots(store, new Ring(back), Moving.Id(1), new NodeClock(loop), new FakeLogger());
                 await known.LoadAsync(default);
             }
 
@@ -64,7 +64,7 @@ public sealed class KnownSlotsMovesTests
         {
             var store = new MemoryStore();
             await OpenAsync(store, Founded, loop, moving: 2);
-            var known = new KnownSlots(store, new Ring(Without), Moving.Id(2), new NodeClock(loop), new ListLog());
+            var known = new KnownSlots(store, new Ring(Without), Moving.Id(2), new NodeClock(loop), new FakeLogger());
             await known.LoadAsync(default);
             var before = new Ring(Founded).SlotsOf(Moving.Id(2)).ToArray();
             Assert.All(new Ring(Without).SlotsOf(Moving.Id(2)).ToArray(), slot => Assert.Equal(before.Contains(slot), known.Knows(slot)));
@@ -83,7 +83,7 @@ public sealed class KnownSlotsMovesTests
 
     private static async Task<KnownSlots> OpenAsync(IStore store, Topology topology, EventLoop loop, int moving)
     {
-        var known = new KnownSlots(store, new Ring(topology), Moving.Id(moving), new NodeClock(loop), new ListLog());
+        var known = new KnownSlots(store, new Ring(topology), Moving.Id(moving), new NodeClock(loop), new FakeLogger());
         await known.LoadAsync(default);
         Assert.True(await known.FoundAsync());
         Assert.Equal(0, known.LackingCount);

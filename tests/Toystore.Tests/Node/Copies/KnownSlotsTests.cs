@@ -96,18 +96,18 @@ public sealed class KnownSlotsTests
                 TimeProvider.System,
                 new NodeRandom(new Random(1)),
                 TimeSpan.FromSeconds(10),
-                new ListLog()
+                new FakeLogger()
             );
-            var floors = new SlotFloors(store, mint, TimeProvider.System, new ListLog());
+            var floors = new SlotFloors(store, mint, TimeProvider.System, new FakeLogger());
             await floors.LoadAsync(default);
             var replica = new Replica(
                 store,
                 mint,
-                new CopyRules(mint, new SiblingLimits(25, 100, 1 << 20), new ListLog()),
+                new CopyRules(mint, new SiblingLimits(25, 100, 1 << 20), new FakeLogger()),
                 floors,
                 new UntidySlots(static _ => false),
                 new NodeCounters(),
-                new ListLog()
+                new FakeLogger()
             )
             {
                 Known = known,
@@ -149,7 +149,7 @@ public sealed class KnownSlotsTests
                 .Select(i => new Member(new NodeId((ulong)i), new Endpoint("127.0.0.1", 1000 + i)))
                 .ToList();
             var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), members, new Quorums(3, 2, 2), []);
-            var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), new NodeClock(loop), new ListLog());
+            var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), new NodeClock(loop), new FakeLogger());
             await known.LoadAsync(default);
             await known.FoundAsync();
             Assert.Equal(0, known.LackingCount);

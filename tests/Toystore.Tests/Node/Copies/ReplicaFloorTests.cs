@@ -253,7 +253,7 @@ public sealed class ReplicaFloorTests
     {
         public static World Create(MemoryStore records, TimeProvider time)
         {
-            var (store, log) = (new FaultyStore(records), new ListLog());
+            var (store, log) = (new FaultyStore(records), new FakeLogger());
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             return new World(

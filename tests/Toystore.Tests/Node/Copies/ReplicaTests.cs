@@ -522,7 +522,7 @@ public sealed class ReplicaTests
                 // The disk of an owner of three that is new.
                 var members = Enumerable.Range(1, 3).Select(i => new Member(new NodeId((ulong)i), new Endpoint("127.0.0.1", 1000 + i)));
                 var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), [.. members], new Quorums(3, 2, 2), []);
-                var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), time, new ListLog());
+                var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), time, new FakeLogger());
                 Assert.False(LastValue(await CreateAsync(store, mint, time, known), K).IsRead);
 
                 // A record that was written over a damaged one.
@@ -574,23 +574,23 @@ public sealed class ReplicaTests
                 new NodeClock(loop),
                 new NodeRandom(new Random(1)),
                 TimeSpan.FromSeconds(10),
-                new ListLog()
+                new FakeLogger()
             );
             await scenario(await CreateAsync(store, mint, new NodeClock(loop)), store, mint);
         });
 
     private static async Task<Replica> CreateAsync(IStore store, DotMint mint, TimeProvider time, KnownSlots? known = null)
     {
-        var floors = new SlotFloors(store, mint, time, new ListLog());
+        var floors = new SlotFloors(store, mint, time, new FakeLogger());
         await floors.LoadAsync(default);
         return new(
             store,
             mint,
-            new CopyRules(mint, new SiblingLimits(25, 100, 1 << 20), new ListLog()),
+            new CopyRules(mint, new SiblingLimits(25, 100, 1 << 20), new FakeLogger()),
             floors,
             new UntidySlots(static _ => false),
             new NodeCounters(),
-            new ListLog()
+            new FakeLogger()
         )
         {
             Known = known,

@@ -14,7 +14,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     private static readonly Slot Other = new(16383);
 
     private readonly MemoryStore _records = new();
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -113,7 +113,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
         Assert.True(again.IsLost(S));
         Assert.False(again.IsLost(Other));
         Assert.Equal((default, At(8)), (again[S], again[Other]));
-        Assert.Contains(_log.Lines, line => line.Text.Contains("are lost", StringComparison.Ordinal));
+        Assert.Contains(_log.Records, line => line.Message.Contains("are lost", StringComparison.Ordinal));
 
         await again.RaiseAsync([(S, At(3))]);
         var (last, _, _) = await OpenAsync();

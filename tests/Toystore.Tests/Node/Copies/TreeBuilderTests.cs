@@ -29,7 +29,7 @@ public sealed class TreeBuilderTests
 
                 await using var store = Open(loop, disk);
                 Assert.False(store.Trees.IsReady(new Slot(16383)));
-                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new ListLog());
+                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new FakeLogger());
                 builder.Start();
                 await WriteAsync(store, all, 200, 600);
                 await builder.Built;
@@ -44,7 +44,7 @@ public sealed class TreeBuilderTests
             {
                 var all = new Dictionary<Key, VersionsHash>();
                 await using var store = Open(loop, disk);
-                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new ListLog());
+                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new FakeLogger());
                 builder.Start();
                 await WriteAsync(store, all, 0, 50);
                 await builder.Built;
@@ -68,7 +68,7 @@ public sealed class TreeBuilderTests
                 }
 
                 Assert.True(disk.TryDamage(StoreKey.Data(KeyOf(3)), Damage.UnreadableBlock, new Chance(1)));
-                var log = new ListLog();
+                var log = new FakeLogger();
                 await using var store = Open(loop, disk);
                 await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), log);
                 builder.Start();
@@ -78,7 +78,7 @@ public sealed class TreeBuilderTests
                 Assert.All(Enumerable.Range(0, Slot.Count).Where(slot => slot != damaged.Index), slot =>
                     Assert.True(store.Trees.IsReady(new Slot((ushort)slot)))
                 );
-                Assert.Contains(log.Lines, line => line.Text.Contains("cannot be scanned", StringComparison.Ordinal));
+                Assert.Contains(log.Records, line => line.Message.Contains("cannot be scanned", StringComparison.Ordinal));
             }
         );
 
@@ -101,7 +101,7 @@ public sealed class TreeBuilderTests
 
                 await using var store = Open(loop, disk);
                 var untidy = new UntidySlots(static _ => false);
-                await using var builder = new TreeBuilder(store, untidy, new NodeClock(loop), new ListLog());
+                await using var builder = new TreeBuilder(store, untidy, new NodeClock(loop), new FakeLogger());
                 builder.Start();
                 await builder.Built;
                 Assert.False(untidy.Has(Slot.Of("deleted"), new HybridTime(4)));

@@ -22,7 +22,7 @@ public sealed class WritesOverKeptHintsTests
     public void A_write_on_top_of_what_was_kept_for_others_changes_the_tree_by_what_the_store_holds() =>
         Pump.Run(async loop =>
         {
-            var (time, store, log) = (new NodeClock(loop), new FaultyStore(new MemoryStore()), new ListLog());
+            var (time, store, log) = (new NodeClock(loop), new FaultyStore(new MemoryStore()), new FakeLogger());
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             await floors.LoadAsync(default);

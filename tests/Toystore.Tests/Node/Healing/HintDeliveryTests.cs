@@ -208,6 +208,7 @@ public sealed class HintDeliveryTests
     }
 
     [Fact]
+    [Slow]
     public void What_does_not_count_is_dropped_when_it_is_too_old_and_its_slot_is_named_for_repair() =>
         Run(
             async (cluster, away, holder) =>

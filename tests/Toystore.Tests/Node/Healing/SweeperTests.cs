@@ -178,7 +178,12 @@ public sealed class SweeperTests
     private static void Run(Func<World, Task> scenario, TimeSpan patience = default) =>
         Pump.Run(async loop =>
         {
-            var (store, log, time, counters) = (new FaultyStore(new MemoryStore()), new ListLog(), new NodeClock(loop), new NodeCounters());
+            var (store, log, time, counters) = (
+                new FaultyStore(new MemoryStore()),
+                new FakeLogger(),
+                new NodeClock(loop),
+                new NodeCounters()
+            );
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             await floors.LoadAsync(default);

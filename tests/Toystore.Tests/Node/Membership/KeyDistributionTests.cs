@@ -23,7 +23,7 @@ public sealed class KeyDistributionTests : IAsyncDisposable
     private static readonly ClusterKey One = Key(1);
     private static readonly ClusterKey Two = Key(2);
 
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
     private readonly MemoryStore _store = new();
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
@@ -143,10 +143,10 @@ public sealed class KeyDistributionTests : IAsyncDisposable
         await distribution.DoAsync(Order(KeyStep.Add, 0) with { Key = Two }, CancellationToken.None);
         Assert.Equal(Ring(One, Two), (await BeginAsync(Ring(One))).Ring);
         Assert.Equal(Ring(One, Two), (await BeginAsync(KeyRing.Empty)).Ring);
-        Assert.DoesNotContain(_log.Lines, line => line.Event.Id == 1123);
+        Assert.DoesNotContain(_log.Records, line => line.Id == 1123);
         var anew = await BeginAsync(Ring(Key(3)));
         Assert.Equal((Ring(Key(3)), 1UL), (anew.Ring, anew.Ring.Revision));
-        Assert.Single(_log.Lines, line => line.Event.Id == 1123);
+        Assert.Single(_log.Records, line => line.Id == 1123);
     }
 
     [Fact]

@@ -11,7 +11,6 @@ using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 using Toystore.Tests.Core.Membership;
 using Toystore.Tests.Core.Placement;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Membership;
 
@@ -22,7 +21,7 @@ public sealed class MembershipLoopTests : IAsyncDisposable
     private static readonly ClusterId Elsewhere = new(new Guid(9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9));
     private static readonly Endpoint Stranger = new("10.0.0.9", 9);
 
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
     private readonly Wire _wire = new();
     private readonly NoPeers _peers = new();
 
@@ -74,6 +73,7 @@ public sealed class MembershipLoopTests : IAsyncDisposable
     /// and has gone mad.
     /// </summary>
     [Fact]
+    [Slow]
     public void A_million_mutated_packets_do_no_harm() => Run(Ring(1), async (world, loop) =>
         {
             var chance = new Chance(5);
@@ -190,7 +190,7 @@ public sealed class MembershipLoopTests : IAsyncDisposable
         return swim.Table();
     }
 
-    private int Count(int id) => _log.Lines.Count(line => line.Event.Id == id);
+    private int Count(int id) => _log.Records.Count(line => line.Id == id);
 
     private void Run(KeyRing keys, Action<MembershipLoop> test) => Run(keys, (_, loop) =>
         {

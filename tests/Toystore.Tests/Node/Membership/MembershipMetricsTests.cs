@@ -12,7 +12,6 @@ using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 using Toystore.Tests.Core.Membership;
 using Toystore.Tests.Core.Placement;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Membership;
 
@@ -222,7 +221,7 @@ public sealed class MembershipMetricsTests : IDisposable
             {
                 Meter = measures ? _meter : null,
             };
-            var loop = new MembershipLoop(setup, new MemoryStore(), new NoPeers(), _wire, clock, new Random(1), new ListLog());
+            var loop = new MembershipLoop(setup, new MemoryStore(), new NoPeers(), _wire, clock, new Random(1), new FakeLogger());
             await life.RunAsync(
                 async () =>
                 {

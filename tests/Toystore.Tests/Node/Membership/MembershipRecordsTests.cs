@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Core.Membership;
 using Toystore.Node.Membership;
 using Toystore.Storage;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Membership;
 
@@ -11,7 +10,7 @@ public sealed class MembershipRecordsTests : IAsyncDisposable
     private static readonly StoreKey IncarnationKey = StoreKey.System("membership/incarnation");
 
     private readonly MemoryStore _store = new();
-    private readonly ListLog _log = new();
+    private readonly FakeLogger _log = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -22,7 +21,7 @@ public sealed class MembershipRecordsTests : IAsyncDisposable
     {
         Assert.Equal((null, false), await Records(1).ReadEndAsync(Cancel));
         Assert.True((await Records(1).ReadMembersAsync(Cancel)).IsEmpty);
-        Assert.Empty(_log.Lines);
+        Assert.Empty(_log.Records);
     }
 
     [Fact]
@@ -49,7 +48,7 @@ public sealed class MembershipRecordsTests : IAsyncDisposable
         bytes[^1] ^= 1;
         await _store.WriteAsync(new StoreBatch().Put(IncarnationKey, bytes), Durability.Fsync, Cancel);
         Assert.Equal((null, true), await Records(1).ReadEndAsync(Cancel));
-        Assert.Equal(1114, Assert.Single(_log.Lines).Event.Id);
+        Assert.Equal(1114, Assert.Single(_log.Records).Id.Id);
     }
 
     private MembershipRecords Records(byte cluster) => new(_store, new ClusterId(new Guid(cluster, 0, 0, new byte[8])), _log);

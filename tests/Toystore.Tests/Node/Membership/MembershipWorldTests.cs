@@ -80,6 +80,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
+    [Slow]
     public void Halves_that_were_apart_for_an_hour_are_one_within_a_minute() => Run(5, async world =>
         {
             await world.Loop.PassAsync(5 * Second);

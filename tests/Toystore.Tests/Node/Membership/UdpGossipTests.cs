@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Toystore.Core.Placement;
 using Toystore.Node.Membership;
-using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node.Membership;
@@ -31,7 +30,7 @@ public sealed class UdpGossipTests
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var other = await OpenAsync("127.0.0.1", (_, _) => arrived.TrySetResult());
         IPAddress[] both = [IPAddress.Parse("127.0.0.2"), IPAddress.Loopback];
-        await using var one = new UdpGossip(new Endpoint("127.0.0.1", 0), TimeProvider.System, new ListLog(), (_, _) =>
+        await using var one = new UdpGossip(new Endpoint("127.0.0.1", 0), TimeProvider.System, new FakeLogger(), (_, _) =>
             Task.FromResult(both)
         );
         await one.StartAsync(static (_, _) => { }, TestContext.Current.CancellationToken);
@@ -44,7 +43,7 @@ public sealed class UdpGossipTests
     {
         await using var first = await OpenAsync("127.0.0.1", static (_, _) => { });
         var port = first.Bound[0].Port;
-        await using var second = new UdpGossip(new Endpoint("127.0.0.1", port), TimeProvider.System, new ListLog());
+        await using var second = new UdpGossip(new Endpoint("127.0.0.1", port), TimeProvider.System, new FakeLogger());
 
         var problem = await Assert.ThrowsAsync<IOException>(async () =>
             await second.StartAsync(static (_, _) => { }, TestContext.Current.CancellationToken)
@@ -81,7 +80,7 @@ public sealed class UdpGossipTests
 
     private static async Task<UdpGossip> OpenAsync(string host, GossipReceiver receiver)
     {
-        var gossip = new UdpGossip(new Endpoint(host, 0), TimeProvider.System, new ListLog());
+        var gossip = new UdpGossip(new Endpoint(host, 0), TimeProvider.System, new FakeLogger());
         await gossip.StartAsync(receiver, TestContext.Current.CancellationToken);
         return gossip;
     }

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Operators;

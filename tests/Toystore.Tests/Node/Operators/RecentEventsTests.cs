@@ -1,14 +1,13 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Node.Operators;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Operators;
 
 public sealed class RecentEventsTests
 {
-    private static readonly ManualTime Time = new();
+    private static readonly FakeTimeProvider Time = new();
     private readonly RecentEvents _events = new(Time);
-    private readonly ListLog _output = new();
+    private readonly FakeLogger _output = new();
 
     [Fact]
     public void What_the_output_leaves_out_is_remembered_from_information_on()
@@ -23,7 +22,7 @@ public sealed class RecentEventsTests
             ],
             _events.Since(DateTimeOffset.MinValue)
         );
-        Assert.Equal("This node does not start", Assert.Single(_output.Lines).Text);
+        Assert.Equal("This node does not start", Assert.Single(_output.Records).Message);
     }
 
     [Fact]
@@ -31,13 +30,13 @@ public sealed class RecentEventsTests
     {
         Say("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error, 1, "something");
         Assert.Empty(_events.Since(DateTimeOffset.MinValue));
-        Assert.Single(_output.Lines);
+        Assert.Single(_output.Records);
     }
 
     [Fact]
     public void The_oldest_go_first()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var events = new RecentEvents(time);
         for (var i = 0; i < RecentEvents.Most + 5; i++)
         {
@@ -61,35 +60,14 @@ public sealed class RecentEventsTests
 
     private void Say(string category, LogLevel level, int number, string text, Exception? problem = null)
     {
-        using var output = new Output(_output);
+        using var output = LoggerFactory.Create(logging =>
+            logging.SetMinimumLevel(LogLevel.Error).AddProvider(new FakeLoggerProvider(_output.Collector))
+        );
         using var loggers = new RememberingLoggers(output, _events);
         var log = loggers.CreateLogger(category);
         if (log.IsEnabled(level))
         {
             log.Log(level, number, text, problem, static (said, _) => said);
         }
-    }
-
-    /// <summary>An application that wants to see errors alone.</summary>
-    private sealed class Output(ListLog log) : ILoggerFactory, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public void Dispose() { }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => log.Log(logLevel, eventId, state, exception, formatter);
     }
 }

@@ -18,6 +18,7 @@ public sealed class FrameFuzzTests
     private const int AllocatedPerFrame = 16 * 1024;
 
     [Fact]
+    [Slow]
     public void A_million_broken_frames_neither_throw_nor_allocate_without_bound()
     {
         var random = new Random(20_071_014);

@@ -1,11 +1,8 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.EndToEnd.Processes;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
@@ -51,9 +48,9 @@ internal sealed class Neighbours : IAsyncDisposable
 
     public Func<PeerCall, CancellationToken, ValueTask<PeerReply>> Handler { get; set; } = (call, _) => new(Echo(call.Request));
 
-    public RecordingLogger Log { get; } = new();
+    public FakeLogger Log { get; } = new();
 
-    public RecordingLogger AskerLog { get; } = new();
+    public FakeLogger AskerLog { get; } = new();
 
     /// <summary>Where n2 is said to listen.</summary>
     public EndPoint? Address { get; set; }
@@ -193,25 +190,4 @@ internal sealed class Neighbours : IAsyncDisposable
         public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken) =>
             neighbours.Handler(call, cancellationToken);
     }
-}
-
-/// <summary>Keeps what was logged.</summary>
-internal sealed class RecordingLogger : ILogger
-{
-    private readonly ConcurrentQueue<(LogLevel Level, string Message)> _entries = new();
-
-    public IReadOnlyCollection<(LogLevel Level, string Message)> Entries => _entries;
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => true;
-
-    public void Log<TState>(
-        LogLevel logLevel,
-        EventId eventId,
-        TState state,
-        Exception? exception,
-        Func<TState, Exception?, string> formatter
-    ) => _entries.Enqueue((logLevel, formatter(state, exception)));
 }

@@ -96,7 +96,7 @@ public sealed class PeerLinksTests
     {
         await using var both = await new Neighbours().ListenAsync(new DnsEndPoint(name, 0));
         var warning = $"No other machine reaches this node: on this one {name} is only";
-        Assert.Equal(isSaid, both.Log.Entries.Any(entry => entry.Message.Contains(warning, StringComparison.Ordinal)));
+        Assert.Equal(isSaid, both.Log.Records.Any(entry => entry.Message.Contains(warning, StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_peer_that_hangs_costs_its_calls_their_deadline_and_becomes_suspect()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(2)).AsTask()).ToArray();
@@ -222,7 +222,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_late_answer_is_dropped_and_the_next_one_makes_the_peer_good_again()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(1)).AsTask()).ToArray();
@@ -245,7 +245,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_suspect_peer_that_stays_silent_gets_a_new_connection()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(11)).AsTask()).ToArray();
@@ -263,7 +263,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_peer_that_accepts_and_does_not_greet_is_suspect_not_refusing()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var call = both.AskAsync(Neighbours.Digest('a')).AsTask();
@@ -432,7 +432,7 @@ public sealed class PeerLinksTests
         }.ListenAsync();
         Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('a')));
         Assert.Contains("belongs to cluster 00000005-", both.Peers.Health(Neighbours.Answerer).Problem, StringComparison.Ordinal);
-        Assert.Contains(both.Log.Entries, entry => entry.Message.Contains("belongs to cluster 00000005-", StringComparison.Ordinal));
+        Assert.Contains(both.Log.Records, entry => entry.Message.Contains("belongs to cluster 00000005-", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class PeerServerTests
     private const int BrokenStreams = 3000;
 
     [Fact]
+    [Slow]
     public async Task Broken_streams_end_their_own_connection_and_no_other()
     {
         await using var both = await new Neighbours().ListenAsync();
@@ -42,7 +43,7 @@ public sealed class PeerServerTests
         }
 
         Assert.Equal(Neighbours.DigestOf('h'), await both.AskAsync(Neighbours.Digest('h')));
-        Assert.DoesNotContain(both.Log.Entries, entry => entry.Level >= LogLevel.Error);
+        Assert.DoesNotContain(both.Log.Records, entry => entry.Level >= LogLevel.Error);
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public sealed class PeerServerTests
         await RawPeer.SendAsync(stream, Frames.Of(PeerReply.Overloaded.Instance));
         await RawPeer.EndsAsync(stream);
         await both.StopListeningAsync();
-        Assert.Contains(both.Log.Entries, entry =>
+        Assert.Contains(both.Log.Records, entry =>
             entry.Level == LogLevel.Warning && entry.Message.Contains("is no request", StringComparison.Ordinal)
         );
     }
@@ -179,7 +180,7 @@ public sealed class PeerServerTests
             call.Request is PeerRequest.HowAreYou ? throw new InvalidOperationException("a bug") : new(Neighbours.Echo(call.Request));
         Assert.Equal(new PeerReply.Failed("a bug"), await both.AskAsync(PeerRequest.HowAreYou.Instance));
         Assert.Equal(Neighbours.DigestOf('b'), await both.AskAsync(Neighbours.Digest('b')));
-        Assert.Contains(both.Log.Entries, entry => entry.Level == LogLevel.Error);
+        Assert.Contains(both.Log.Records, entry => entry.Level == LogLevel.Error);
     }
 
     [Fact]
@@ -218,7 +219,7 @@ public sealed class PeerServerTests
             }
         });
         await both.StopListeningAsync();
-        Assert.Contains(both.Log.Entries, entry => entry.Message.Contains("does not read its answers", StringComparison.Ordinal));
+        Assert.Contains(both.Log.Records, entry => entry.Message.Contains("does not read its answers", StringComparison.Ordinal));
     }
 
     [Fact]

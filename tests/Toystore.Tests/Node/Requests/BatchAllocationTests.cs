@@ -3,13 +3,13 @@ using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Requests;
-using Toystore.Tests.Client;
 using Toystore.Tests.Storage;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>The memory that a batch of 64 requests allocates at a node of its own, on a real store, with values of 100 bytes.</summary>
+[Integration]
 public sealed class BatchAllocationTests
 {
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 64).Select(static number => (Key)$"key:{number:000000000000}")];

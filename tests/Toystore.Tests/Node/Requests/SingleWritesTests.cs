@@ -7,7 +7,6 @@ using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Sockets;
 using Toystore.Storage;
-using Toystore.Tests.Client;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
 
@@ -142,7 +141,7 @@ public sealed class SingleWritesTests
             OpenStore = _ => Task.FromResult<IStore>(store),
         };
         options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
-        using var loop = new SocketLoop(new ManualTime());
+        using var loop = new SocketLoop(new FakeTimeProvider());
         await using var node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
         await node.StartAsync(cancel);
         await RedisServer.UntilAsync("the node has started", async () => await PutAsync("k", 30) is WriteOutcome.Done);

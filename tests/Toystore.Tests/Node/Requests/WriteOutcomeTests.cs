@@ -130,7 +130,7 @@ public sealed class WriteOutcomeTests
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.Full;
             Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync("k", TestCluster.Value("v")));
             Assert.Equal("v", await cluster.ReadAsync(1, "k"));
-            Assert.DoesNotContain(cluster.Nodes[0].Log.Lines, line => line.Event.Id == 101);
+            Assert.DoesNotContain(cluster.Nodes[0].Log.Records, line => line.Id == 101);
         });
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Toystore.Tests.Node.Runtime;
 public sealed class ForegroundTests
 {
     private const long Busy = 1 << 20;
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     // Within an eighth of a power of two.
     [Theory]

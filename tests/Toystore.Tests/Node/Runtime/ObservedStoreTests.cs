@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Toystore.Core;
 using Toystore.Node.Runtime;
-using Toystore.Tests.Server.Http;
 
 namespace Toystore.Tests.Node.Runtime;
 

@@ -44,7 +44,7 @@ internal sealed class TestNode(NodeId id, NodeClock clock, MemoryStore kept)
 
     public NodeEngine Engine { get; set; } = null!;
 
-    public ListLog Log { get; } = new();
+    public FakeLogger Log { get; } = new();
 
     public Listeners Listeners { get; } = new();
 

@@ -6,6 +6,7 @@ namespace Toystore.Tests.Simulation.Agreement;
 public sealed class JoinMeasuresTests
 {
     [Fact]
+    [Slow]
     public void All_have_a_new_topology_soon_and_nobody_sends_it_to_all()
     {
         var figures = JoinMeasures.Join(seed: 1, members: 100, new JoinTrouble("quiet"));
@@ -17,6 +18,7 @@ public sealed class JoinMeasuresTests
     }
 
     [Fact]
+    [Slow]
     public void Members_that_are_down_and_a_bad_network_hold_nobody_up_for_long()
     {
         var trouble = new JoinTrouble("bad")

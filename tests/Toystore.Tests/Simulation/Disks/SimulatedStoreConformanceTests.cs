@@ -30,6 +30,7 @@ public sealed class SimulatedStoreConformanceTests
 
     [Theory]
     [MemberData(nameof(Facts))]
+    [Slow]
     public void What_holds_for_every_store_holds_for_the_simulated_one(string fact, int shards, bool atOnce)
     {
         var method = typeof(StoreConformance).GetMethod(fact)!;

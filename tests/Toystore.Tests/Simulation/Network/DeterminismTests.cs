@@ -103,7 +103,7 @@ public sealed class DeterminismTests
             foreach (var peer in peers)
             {
                 await peer.StopAsync();
-                Assert.DoesNotContain(peer.Log.Lines, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
+                Assert.DoesNotContain(peer.Log.Records, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
             }
         });
         return world.Trace.Hash;

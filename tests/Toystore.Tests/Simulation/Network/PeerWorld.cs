@@ -11,7 +11,6 @@ using Toystore.Simulation.Traces;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Simulation.Network;
 
@@ -82,7 +81,7 @@ internal sealed class PeerWorld
         var clock = new NodeClock(Loop) { Life = life };
         var transport = Network.Join(Id(node), life);
         var options = Options(new PeerOptions { Cluster = Topology.ClusterId, Self = Id(node) });
-        var log = new ListLog();
+        var log = new FakeLogger();
         var network = new PeerNetwork(options, Topology, listen: null, transport, clock, new Random(node), new NodeLogs(log));
         var peer = new LivePeer(life, clock, transport, network, log);
         await peer.InLifeAsync(async () =>
@@ -109,7 +108,7 @@ internal sealed class PeerWorld
 }
 
 /// <summary>A node that runs.</summary>
-internal sealed record LivePeer(Life Life, NodeClock Clock, SimulatedTransport Transport, PeerNetwork Network, ListLog Log)
+internal sealed record LivePeer(Life Life, NodeClock Clock, SimulatedTransport Transport, PeerNetwork Network, FakeLogger Log)
 {
     /// <summary>Asks another node, within 1 s unless said otherwise.</summary>
     public Task<PeerReply> AskAsync(int node, PeerRequest request, TimeSpan? within = null, CancellationToken cancelled = default) =>

@@ -407,8 +407,8 @@ public sealed class SimulatedNetworkTests
                 await world.Loop.PassAsync(Second);
                 Assert.All(n1.Transport.Ends, end => Assert.True(end.IsGone));
                 Assert.Equal(PeerState.Refusing, n1.HealthOf(2).State);
-                Assert.DoesNotContain(n1.Log.Lines, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
-                Assert.DoesNotContain(n2.Log.Lines, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
+                Assert.DoesNotContain(n1.Log.Records, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
+                Assert.DoesNotContain(n2.Log.Records, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Warning);
             }
         );
     }

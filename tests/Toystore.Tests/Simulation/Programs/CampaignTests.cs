@@ -6,7 +6,7 @@ namespace Toystore.Tests.Simulation.Programs;
 
 public sealed class CampaignTests
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Theory]
     [InlineData(1)]

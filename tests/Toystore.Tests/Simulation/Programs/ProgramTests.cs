@@ -14,7 +14,7 @@ public sealed partial class ProgramTests : IDisposable
 {
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly CancellationTokenSource _interrupt = CancellationTokenSource.CreateLinkedTokenSource(
         TestContext.Current.CancellationToken
     );

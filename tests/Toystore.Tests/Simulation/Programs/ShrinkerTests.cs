@@ -6,7 +6,7 @@ namespace Toystore.Tests.Simulation.Programs;
 
 public sealed class ShrinkerTests
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Theory]
     [InlineData(1, 1)]

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -13,6 +12,7 @@ namespace Toystore.Tests.Storage.Redis;
 /// </summary>
 public sealed class RedisServer : IAsyncLifetime
 {
+    private const string Program = "redis-server";
     private const int SigStop = 19;
     private const int SigCont = 18;
 
@@ -25,7 +25,14 @@ public sealed class RedisServer : IAsyncLifetime
 
     private string Address => "!" + _temporary["redis.sock"];
 
-    public async ValueTask InitializeAsync() => await StartAsync();
+    // A fixture cannot skip its tests: without the program, NewStore does.
+    public async ValueTask InitializeAsync()
+    {
+        if (Machine.Find(Program) is not null)
+        {
+            await StartAsync();
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -52,15 +59,7 @@ public sealed class RedisServer : IAsyncLifetime
             "always",
             .. settings,
         ];
-        try
-        {
-            _process = Process.Start(new ProcessStartInfo("redis-server", all) { RedirectStandardOutput = true })!;
-        }
-        catch (Win32Exception)
-        {
-            throw new InvalidOperationException("This test needs the command 'redis-server': apt-get install -y redis-server");
-        }
-
+        _process = Process.Start(new ProcessStartInfo(Machine.RequireProgram(Program), all) { RedirectStandardOutput = true })!;
         _ = _process.StandardOutput.ReadToEndAsync();
         await UntilAsync("redis-server answers", AnswersAsync);
         _connection = await ConnectionMultiplexer.ConnectAsync($"{Address},allowAdmin=true,asyncTimeout=60000,connectTimeout=60000");
@@ -94,13 +93,16 @@ public sealed class RedisServer : IAsyncLifetime
     public Task<RedisResult> AskAsync(string command, params object[] words) => _connection!.GetDatabase().ExecuteAsync(command, words);
 
     /// <summary>Options of a store that nobody has used yet.</summary>
-    public RedisStoreOptions NewStore() =>
-        new()
+    public RedisStoreOptions NewStore()
+    {
+        Machine.RequireProgram(Program);
+        return new()
         {
             Server = Address,
             Prefix = $"store{Interlocked.Increment(ref _prefixes)}:",
             Timeout = TimeSpan.FromMinutes(1),
         };
+    }
 
     /// <summary>Looks until it holds; gives up some day.</summary>
     public static async Task UntilAsync(string what, Func<Task<bool>> holds)

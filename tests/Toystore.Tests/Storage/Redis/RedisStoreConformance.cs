@@ -3,6 +3,7 @@ using Toystore.Storage.Redis;
 
 namespace Toystore.Tests.Storage.Redis;
 
+[Integration]
 public sealed class RedisStoreConformance(RedisServer server) : StoreConformance, IClassFixture<RedisServer>
 {
     // Beside the test's own threads, which wait for it.

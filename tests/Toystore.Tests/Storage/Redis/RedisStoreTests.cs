@@ -6,6 +6,7 @@ using Toystore.Storage.Redis;
 namespace Toystore.Tests.Storage.Redis;
 
 /// <summary>What becomes of a store when its redis-server is stopped, full, set up otherwise, or not its own.</summary>
+[Integration]
 public sealed class RedisStoreTests : IAsyncLifetime
 {
     private static readonly StoreKey A = StoreKey.Data("a");

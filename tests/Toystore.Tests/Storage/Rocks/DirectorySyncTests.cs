@@ -5,6 +5,7 @@ using Toystore.Storage.Rocks;
 namespace Toystore.Tests.Storage.Rocks;
 
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed partial class DirectorySyncTests : IDisposable
 {
     private const int Nobody = 65534;

@@ -2,6 +2,7 @@ using Toystore.Storage.Rocks;
 
 namespace Toystore.Tests.Storage.Rocks;
 
+[Integration]
 public sealed class ShardLogTests : IDisposable
 {
     private static readonly byte[] Batch = [0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 1, (byte)'k']; // deletes k

@@ -5,6 +5,7 @@ using Toystore.Storage.Rocks;
 
 namespace Toystore.Tests.Storage.Rocks;
 
+[Integration]
 public sealed class ShardNamesTests : IDisposable
 {
     private readonly TemporaryDirectory _temporary = new();

@@ -175,7 +175,7 @@ public sealed class ScriptTests
     [Fact]
     public void A_script_whose_time_is_up_ends_at_its_next_command_whatever_it_catches()
     {
-        var time = new TickingTime();
+        var time = new FakeTimeProvider(DateTimeOffset.MinValue) { AutoAdvanceAmount = TimeSpan.FromTicks(1) };
         var keys = new Keyspace(_keys.Now, _keys.Random, new KeyspaceLimits(1 << 20, 1 << 30)) { Until = (new Deadline(100), time) };
         keys.Open(new OpenKey(KeyOf("set"), default));
         var reply = keys.Run(Words.Of("eval", "redis.call('sadd', 'set', 'x') while true do pcall(redis.pcall, 'scard', 'set') end", 0));
@@ -294,13 +294,5 @@ public sealed class ScriptTests
         thread.Start();
         thread.Join();
         return Assert.IsType<Reply.Error>(reply).Text;
-    }
-
-    // Advances by one tick each time it is read.
-    private sealed class TickingTime : TimeProvider
-    {
-        private long _now;
-
-        public override long GetTimestamp() => _now++;
     }
 }

@@ -1,0 +1,269 @@
+using System.Buffers;
+using System.Text;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Options;
+using Toystore.Caching;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Caching;
+
+public sealed class ToystoreDistributedCacheTests
+{
+    private static readonly DistributedCacheEntryOptions Forever = new();
+
+    [Fact]
+    public void What_one_instance_sets_another_one_gets_until_it_is_removed() =>
+        TestCluster.Run(async cluster =>
+        {
+            var (one, other) = (CacheAt(cluster, 0), CacheAt(cluster, 1));
+            Assert.Null(await one.GetAsync("k", Cancel));
+            await one.SetAsync("k", Bytes("value"), Forever, Cancel);
+            Assert.Equal("value", await TextAsync(other, "k"));
+            await other.SetAsync("k", new ReadOnlySequence<byte>(Bytes("newer")), Forever, Cancel);
+            var buffer = new ArrayBufferWriter<byte>();
+            Assert.True(await one.TryGetAsync("k", buffer, Cancel));
+            Assert.Equal("newer", Encoding.UTF8.GetString(buffer.WrittenSpan));
+            await one.RemoveAsync("k", Cancel);
+            Assert.False(await other.TryGetAsync("k", buffer, Cancel));
+            await one.RemoveAsync("k", Cancel);
+        });
+
+    [Fact]
+    public void An_empty_value_is_a_value() =>
+        TestCluster.Run(async cluster =>
+        {
+            await CacheAt(cluster, 0).SetAsync("k", [], Forever, Cancel);
+            Assert.Equal("", await TextAsync(CacheAt(cluster, 1), "k"));
+        });
+
+    [Fact]
+    public void An_entry_ends_when_its_time_is_over() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            await cache.SetAsync(
+                "relative",
+                Bytes("v"),
+                new DistributedCacheEntryOptions { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(10) },
+                Cancel
+            );
+            await cache.SetAsync(
+                "absolute",
+                Bytes("v"),
+                new DistributedCacheEntryOptions { AbsoluteExpiration = cluster.Time.GetUtcNow().AddSeconds(10) },
+                Cancel
+            );
+            await Task.Delay(TimeSpan.FromSeconds(9), cluster.Time);
+            Assert.Equal(("v", "v"), (await TextAsync(cache, "relative"), await TextAsync(cache, "absolute")));
+            await Task.Delay(TimeSpan.FromSeconds(1.1), cluster.Time);
+            Assert.Equal((null, null), (await TextAsync(cache, "relative"), await TextAsync(cache, "absolute")));
+        });
+
+    [Fact]
+    public void A_sliding_entry_lives_for_as_long_as_it_is_used_and_never_shorter_than_promised() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            await cache.SetAsync(
+                "k",
+                Bytes("v"),
+                new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(10) },
+                Cancel
+            );
+            foreach (var pause in (double[])[0.5, 9.9, 3, 9.9, 0.9, 9.9])
+            {
+                await Task.Delay(TimeSpan.FromSeconds(pause), cluster.Time);
+                Assert.Equal("v", await TextAsync(cache, "k"));
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(9), cluster.Time);
+            await cache.RefreshAsync("k", Cancel);
+            await Task.Delay(TimeSpan.FromSeconds(9), cluster.Time);
+            Assert.Equal("v", await TextAsync(cache, "k"));
+            await Task.Delay(TimeSpan.FromSeconds(11.1), cluster.Time);
+            Assert.Null(await TextAsync(cache, "k"));
+        });
+
+    [Fact]
+    public void A_sliding_entry_ends_at_its_absolute_end_however_often_it_is_used() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            await cache.SetAsync(
+                "k",
+                Bytes("v"),
+                new DistributedCacheEntryOptions
+                {
+                    SlidingExpiration = TimeSpan.FromSeconds(10),
+                    AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(30),
+                },
+                Cancel
+            );
+            for (var i = 0; i < 29; i++)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), cluster.Time);
+                Assert.Equal("v", await TextAsync(cache, "k"));
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1.1), cluster.Time);
+            Assert.Null(await TextAsync(cache, "k"));
+        });
+
+    [Fact]
+    public void A_time_longer_than_any_calendar_is_for_ever() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            DistributedCacheEntryOptions[] all =
+            [
+                new() { AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue },
+                new() { AbsoluteExpiration = DateTimeOffset.MaxValue },
+                new() { SlidingExpiration = TimeSpan.MaxValue },
+                new() { SlidingExpiration = DateTimeOffset.MaxValue - cluster.Time.GetUtcNow() - TimeSpan.FromSeconds(1) },
+                new() { SlidingExpiration = TimeSpan.MaxValue, AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue },
+            ];
+            foreach (var options in all)
+            {
+                await cache.SetAsync("k", Bytes("v"), options, Cancel);
+                Assert.Equal("v", await TextAsync(cache, "k"));
+                var stored = Assert.IsType<ReadOutcome.Found>(await cluster[0].GetAsync("cache:k", cancellationToken: Cancel)).Values[0];
+                Assert.True(stored.ExpiresAt is null || stored.ExpiresAt.Value.Year == 9999, $"{stored.ExpiresAt}");
+            }
+
+            await cache.SetAsync(
+                "k",
+                Bytes("v"),
+                new DistributedCacheEntryOptions
+                {
+                    SlidingExpiration = TimeSpan.MaxValue,
+                    AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(1),
+                },
+                Cancel
+            );
+            await Task.Delay(TimeSpan.FromSeconds(1.1), cluster.Time);
+            Assert.Null(await TextAsync(cache, "k"));
+        });
+
+    [Fact]
+    public void Keys_that_differ_in_half_an_emoji_are_two() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            var (cat, dog) = ("pet:\U0001F431"[..5], "pet:\U0001F984"[..5]); // as whoever takes the first characters of a text gets them
+            await cache.SetAsync(cat, Bytes("cat"), Forever, Cancel);
+            Assert.Null(await TextAsync(cache, dog));
+            Assert.Equal("cat", await TextAsync(cache, cat));
+        });
+
+    // As ASP.NET Core's sessions ask, each on a thread of the pool. The store answers only when all have asked: there have to be threads
+    // for all of them at once, and for the answers.
+    [Fact]
+    public async Task Callers_that_cannot_wait_otherwise_do_not_wait_for_each_other()
+    {
+        const int Callers = 300;
+        var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var store = new ScriptedToystore { Gate = all.Task };
+        var cache = new ToystoreDistributedCache(store, Options.Create(new ToystoreCacheOptions()), TimeProvider.System);
+        ThreadPool.GetMinThreads(out var before, out _);
+        var asked = 0;
+        await Task.WhenAll(
+                Enumerable
+                    .Range(0, Callers)
+                    .Select(i =>
+                        Task.Run(() =>
+                        {
+                            if (Interlocked.Increment(ref asked) == Callers)
+                            {
+                                all.SetResult();
+                            }
+
+                            return cache.Get($"k{i}");
+                        })
+                    )
+            )
+            .WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        ThreadPool.GetMinThreads(out var after, out _);
+        Assert.Equal(before, after);
+    }
+
+    [Fact]
+    public void A_use_does_not_bring_back_what_is_replaced_meanwhile() =>
+        TestCluster.Run(async cluster =>
+        {
+            var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(10) };
+            var (reader, writer) = (CacheAt(cluster, 0), CacheAt(cluster, 1));
+            for (var round = 0; round < 20; round++)
+            {
+                await writer.SetAsync("k", Bytes($"old {round}"), sliding, Cancel);
+                await Task.Delay(TimeSpan.FromSeconds(5), cluster.Time);
+                var reading = reader.GetAsync("k", Cancel); // and makes it live longer
+                await writer.SetAsync("k", Bytes($"new {round}"), sliding, Cancel);
+                await reading;
+                Assert.Equal($"new {round}", await TextAsync(reader, "k"));
+            }
+        });
+
+    [Fact]
+    public void What_makes_no_sense_is_refused_with_a_reason() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            var past = new DistributedCacheEntryOptions { AbsoluteExpiration = cluster.Time.GetUtcNow().AddSeconds(-1) };
+            Assert.Contains(
+                "has passed already",
+                (await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cache.SetAsync("k", [], past, Cancel))).Message,
+                StringComparison.Ordinal
+            );
+            await Assert.ThrowsAsync<ArgumentException>(() => cache.GetAsync("", Cancel));
+            await Assert.ThrowsAsync<ArgumentException>(() => cache.SetAsync(new string('k', 5000), [], Forever, Cancel));
+            await Assert.ThrowsAsync<ArgumentNullException>(() => cache.SetAsync("k", null!, Forever, Cancel));
+        });
+
+    // Another instance may have told of a key that is too long for the cluster: what came with it must still be forgotten.
+    [Fact]
+    public void What_is_forgotten_in_memory_alone_may_have_any_name_and_stays_in_the_cluster() =>
+        TestCluster.Run(async cluster =>
+        {
+            var cache = CacheAt(cluster, 0);
+            await cache.SetAsync("k", Bytes("v"), Forever, Cancel);
+            await ToystoreDistributedCache.ForgetLocallyAsync(() => new ValueTask(cache.RemoveAsync(new string('k', 5000), Cancel)));
+            await ToystoreDistributedCache.ForgetLocallyAsync(() => new ValueTask(cache.RemoveAsync("k", Cancel)));
+            Assert.Equal("v", await TextAsync(cache, "k"));
+        });
+
+    [Fact]
+    public void What_is_no_entry_of_a_cache_is_a_miss_and_gives_way() =>
+        TestCluster.Run(async cluster =>
+        {
+            await cluster.PutAsync(0, "cache:k", "something else");
+            var cache = CacheAt(cluster, 0);
+            Assert.Null(await cache.GetAsync("k", Cancel));
+            await cache.SetAsync("k", Bytes("v"), Forever, Cancel);
+            Assert.Equal("v", await TextAsync(cache, "k"));
+        });
+
+    [Fact]
+    public void Without_enough_owners_it_says_so() =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Crash(1);
+            cluster.Crash(2);
+            var cache = CacheAt(cluster, 0);
+            Assert.Contains(
+                "owners",
+                (await Assert.ThrowsAsync<ToystoreCacheException>(() => cache.GetAsync("k", Cancel))).Message,
+                StringComparison.Ordinal
+            );
+            await Assert.ThrowsAsync<ToystoreCacheException>(() => cache.SetAsync("k", [], Forever, Cancel));
+        });
+
+    private static CancellationToken Cancel => CancellationToken.None;
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static async Task<string?> TextAsync(ToystoreDistributedCache cache, string key) =>
+        await cache.GetAsync(key, Cancel) is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
+
+    private static ToystoreDistributedCache CacheAt(TestCluster cluster, int node) =>
+        new(cluster[node], Options.Create(new ToystoreCacheOptions()), cluster.Time);
+}

@@ -1,0 +1,33 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Toystore.Caching;
+using Toystore.Node;
+
+namespace Toystore.Tests.Caching;
+
+public sealed class ToystoreXmlRepositoryTests
+{
+    [Fact]
+    public async Task Data_protection_that_is_registered_before_the_node_finds_its_keys_at_the_first_start()
+    {
+        var log = new FakeLogCollector();
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Logging.AddProvider(new FakeLoggerProvider(log));
+        builder.Services.AddDataProtection().PersistKeysToToystore();
+        builder.Services.AddToystore(options =>
+        {
+            (options.ClusterId, options.NodeId, options.Store) = ("4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a12", "n1", StoreKind.Memory);
+            options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
+        });
+        using var host = builder.Build();
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        Assert.IsType<ReadOutcome.Found>(
+            await host
+                .Services.GetRequiredService<IToystore>()
+                .GetAsync("data-protection-keys", cancellationToken: TestContext.Current.CancellationToken)
+        );
+        await host.StopAsync(TestContext.Current.CancellationToken);
+        Assert.DoesNotContain(log.GetSnapshot(), record => record.Level >= LogLevel.Error);
+    }
+}

@@ -1,0 +1,45 @@
+using Toystore.Client;
+
+namespace Toystore.Tests.Client;
+
+public sealed class NodeTurnsTests
+{
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void Calls_begin_at_each_node_in_turn()
+    {
+        var turns = Of("a", "b", "c");
+        Assert.Equal(["abc", "bca", "cab", "abc"], Enumerable.Range(0, 4).Select(_ => Text(turns.Next([], inTurn: true))));
+    }
+
+    [Fact]
+    public void A_node_that_took_no_connection_comes_last_for_a_while()
+    {
+        var turns = Of("a", "b");
+        turns.Avoid(Node('a'));
+        Assert.Equal("ba", Text(turns.Next([], inTurn: true)));
+        _time.Advance(TimeSpan.FromSeconds(3));
+        turns.Next([], inTurn: true);
+        Assert.Equal("ab", Text(turns.Next([], inTurn: true)));
+    }
+
+    [Fact]
+    public void Owners_come_first_in_turn_or_in_their_order_and_nobody_is_asked_twice()
+    {
+        var turns = Of("a", "b");
+        Uri[] owners = [Node('x'), Node('b'), Node('y')];
+        Assert.Equal(["xbya", "byxa"], [Text(turns.Next(owners, inTurn: true)), Text(turns.Next(owners, inTurn: true))]);
+        Assert.Equal(["xbya", "xbya"], [Text(turns.Next(owners, inTurn: false)), Text(turns.Next(owners, inTurn: false))]);
+        turns.Avoid(Node('x'));
+        Assert.Equal("byax", Text(turns.Next(owners, inTurn: false)));
+        turns.Answered(Node('x'));
+        Assert.Equal("xbya", Text(turns.Next(owners, inTurn: false)));
+    }
+
+    private static Uri Node(char name) => new($"http://{name}");
+
+    private static string Text(IEnumerable<Uri> nodes) => string.Concat(nodes.Select(node => node.Host));
+
+    private NodeTurns Of(params string[] names) => new([.. names.Select(name => Node(name[0]))], TimeSpan.FromSeconds(2), _time);
+}

@@ -1,0 +1,159 @@
+using System.Net;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Toystore.Node;
+using Toystore.Node.Peers;
+using Toystore.Server;
+using Toystore.Server.Access;
+
+namespace Toystore.Tests.Server.Access;
+
+/// <summary>Which clients get through the handshake of a door, and whether their certificate counts. A real server on loopback.</summary>
+public sealed class DoorCertificateTests : IDisposable
+{
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("toystore-");
+    private readonly Authority _trusted;
+    private readonly Authority _stranger;
+
+    public DoorCertificateTests() =>
+        (_trusted, _stranger) = (
+            new Authority(_root.CreateSubdirectory("trusted").FullName),
+            new Authority(_root.CreateSubdirectory("stranger").FullName)
+        );
+
+    [Fact]
+    public async Task A_certificate_of_the_trusted_authority_is_let_in_and_one_of_any_other_is_not()
+    {
+        await using var server = await OpenAsync(_trusted.CertificateFile);
+        Assert.Equal("CN=client", await AskAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
+        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
+    }
+
+    [Fact]
+    public async Task A_certificate_that_has_run_out_is_not_let_in()
+    {
+        await using var server = await OpenAsync(_trusted.CertificateFile);
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            AskAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddHours(-1)))
+        );
+    }
+
+    [Fact]
+    public async Task A_client_without_a_certificate_gets_as_far_as_the_question_for_a_token()
+    {
+        await using var server = await OpenAsync(_trusted.CertificateFile);
+        Assert.Equal("nobody", await AskAsync(server, null));
+    }
+
+    [Fact]
+    public async Task Where_no_authority_is_trusted_a_certificate_counts_for_nothing()
+    {
+        await using var server = await OpenAsync(null);
+        Assert.Equal("nobody", await AskAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
+    }
+
+    [Fact]
+    public async Task Another_authority_counts_without_a_restart()
+    {
+        var time = new ManualTime();
+        time.Skip(DateTimeOffset.UtcNow - time.GetUtcNow());
+        var clients = Path.Combine(_root.FullName, "clients.pem");
+        File.Copy(_trusted.CertificateFile, clients);
+        await using var server = await OpenAsync(clients, time);
+        var (first, second) = (
+            _trusted.Issue("first", DateTimeOffset.UtcNow.AddDays(2)),
+            _stranger.Issue("second", DateTimeOffset.UtcNow.AddDays(2))
+        );
+        Assert.Equal("CN=first", await AskAsync(server, first));
+
+        File.Copy(_stranger.CertificateFile, clients, overwrite: true);
+        File.SetLastWriteTimeUtc(clients, DateTime.UtcNow.AddDays(1));
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal("CN=second", await AskAsync(server, second));
+        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(server, first));
+    }
+
+    [Theory]
+    [InlineData(PeerNamesKind.Any, true, true)]
+    [InlineData(PeerNamesKind.Any, false, false)]
+    [InlineData(PeerNamesKind.Node, true, false)]
+    public async Task A_node_does_not_start_where_a_client_would_count_as_a_member(PeerNamesKind names, bool isShared, bool isRefused)
+    {
+        var peers = Path.Combine(_root.FullName, "peers.pem");
+        File.WriteAllText(
+            peers,
+            File.ReadAllText(_stranger.CertificateFile) + "\n" + (isShared ? File.ReadAllText(_trusted.CertificateFile) : "")
+        );
+        var own = _trusted.Issue("server", DateTimeOffset.UtcNow.AddDays(2));
+        var problem = await Record.ExceptionAsync(async () =>
+        {
+            await using var server = ToystoreServer.Build(
+                node =>
+                {
+                    (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
+                    (node.PeerCertificate, node.PeerAuthority, node.PeerNames) = (own, peers, names);
+                    node.Members.Add(new MemberOptions { Id = "n1", Peer = "127.0.0.1:9101" });
+                },
+                new ToystoreServerOptions
+                {
+                    Http = new Toystore.Core.Placement.Endpoint("127.0.0.1", 8101),
+                    Certificate = own,
+                    ClientAuthority = _trusted.CertificateFile,
+                }
+            );
+        });
+        Assert.Equal(isRefused ? true : null, problem?.Message.Contains("could be a member", StringComparison.Ordinal));
+    }
+
+    public void Dispose()
+    {
+        _trusted.Dispose();
+        _stranger.Dispose();
+        _root.Delete(recursive: true);
+    }
+
+    private async Task<WebApplication> OpenAsync(string? authority, TimeProvider? time = null)
+    {
+        var certificate = new WatchedCertificate(
+            _trusted.Issue("server", DateTimeOffset.UtcNow.AddDays(2)),
+            null,
+            authority,
+            time ?? TimeProvider.System,
+            NullLogger.Instance
+        );
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(server => server.Listen(IPAddress.Loopback, 0, certificate.Protect));
+        var app = builder.Build();
+        app.Run(static context => context.Response.WriteAsync(context.Connection.ClientCertificate?.Subject ?? "nobody"));
+        await app.StartAsync(TestContext.Current.CancellationToken);
+        return app;
+    }
+
+    // Whom the server takes the client for.
+    private async Task<string> AskAsync(WebApplication server, string? clientCertificate)
+    {
+        using var handler = new SocketsHttpHandler();
+        handler.SslOptions.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_trusted.CertificateFile);
+        using var own = clientCertificate is null ? null : X509Certificate2.CreateFromPemFile(clientCertificate, clientCertificate);
+        if (own is not null)
+        {
+            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => own;
+        }
+
+        using var client = new HttpClient(handler);
+        var port = new Uri(server.Urls.Single()).Port;
+        return await client.GetStringAsync(new Uri($"https://127.0.0.1:{port}/"), TestContext.Current.CancellationToken);
+    }
+}

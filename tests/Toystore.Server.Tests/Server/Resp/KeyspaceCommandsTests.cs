@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.Text;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Server.Access;
+using Toystore.Server.Resp;
+using Reply = Toystore.Node.Commands.Reply;
+
+namespace Toystore.Tests.Server.Resp;
+
+public sealed class KeyspaceCommandsTests
+{
+    private readonly ScriptedToystore _store = new();
+    private readonly RespSession _session = new(1, new DoorAccess([], null, TimeProvider.System).Of(default, null));
+
+    [Fact]
+    public async Task A_pattern_whose_beginning_is_longer_than_a_key_matches_nothing()
+    {
+        _store.NextList = new ListOutcome.Invalid("A prefix has at most 4096 bytes.");
+        Assert.Same(Reply.Array.Empty, await AskAsync("keys", new string('k', Key.BytesMax + 1) + "*"));
+    }
+
+    [Fact]
+    public async Task Keys_goes_no_further_when_its_client_has_left()
+    {
+        _store.NextList = new ListOutcome.Page(["k"], "k"); // for ever
+        _session.HasLeft = true;
+        Assert.IsType<Reply.Error>(await AskAsync("keys", "*"));
+        Assert.Equal(1, _store.Calls);
+    }
+
+    // Such as a pipe into nc, which closes its side at once.
+    [Fact]
+    public async Task What_fits_one_page_is_answered_all_the_same()
+    {
+        _store.NextList = new ListOutcome.Page(["k"], null);
+        _session.HasLeft = true;
+        Assert.Single(Assert.IsType<Reply.Array>(await AskAsync("keys", "*")).Items);
+    }
+
+    [Fact]
+    public async Task A_search_for_any_key_that_was_not_finished_does_not_say_that_there_is_none()
+    {
+        _store.NextList = new ListOutcome.Page([], "k");
+        Assert.Equal(new KeyspaceCommands(_store).Unavailable, await AskAsync("randomkey"));
+    }
+
+    [Fact]
+    public async Task The_size_is_what_the_owners_count()
+    {
+        _store.NextList = new ListOutcome.Page([], null) { Count = 123_456 };
+        Assert.Equal(new Reply.Integer(123_456), await AskAsync("dbsize"));
+    }
+
+    [Fact]
+    public async Task Counting_a_slot_reads_few_keys_of_the_next_ones()
+    {
+        _store.NextList = new ListOutcome.Page(["a", "b", "c"], "c");
+        Assert.Equal(["a"], await new KeyspaceCommands(_store).InSlotAsync(_session, Slot.Of("a"), int.MaxValue));
+        Assert.Equal(64, _store.LastList!.Limit);
+    }
+
+    private async Task<Reply> AskAsync(params string[] words)
+    {
+        using var reader = new RespReader(1 << 20);
+        var bytes = new ReadOnlySequence<byte>(
+            Encoding.ASCII.GetBytes($"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}")
+        );
+        using var request = reader.Read(ref bytes, isStranger: false)!;
+        return await new KeyspaceCommands(_store).All.Single(command => command.Name == words[0]).RunAsync(_session, request);
+    }
+}

@@ -1,0 +1,168 @@
+using Toystore.Node;
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Server.Resp;
+
+/// <summary>Steps and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
+public sealed class SlotQueueTests : IAsyncLifetime
+{
+    private const int Steps = 20;
+
+    private readonly FaultyStore _store = new(new MemoryStore());
+    private ToystoreNode _node = null!;
+    private RespServer _server = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _node = await MemoryNodes.StartAloneAsync(_store, "started", static options =>
+            options.Policies = [new PolicyOptions { Prefix = "count:", Policy = "counters" }]
+        );
+        _server = new RespServer(store: _node, node: _node, time: TimeProvider.System);
+    }
+
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Steps_share_a_write_and_hold_up_nothing_once_one_has_met_another(bool isOfSameClient)
+    {
+        await using var client = _server.Connect();
+        await using var other = _server.Connect();
+        await MeetAsync(isOfSameClient ? client : other, client);
+        await SendWhileHeldAsync(client, $"{Increments("k")}; EXPIRE k 100; SET last 1", "last");
+        Assert.Equal($"{Counts()}; :1; +OK", await RepliesAsync(client, Steps + 2));
+        Assert.Equal(2, WritesOf("k"));
+    }
+
+    [Theory]
+    [InlineData("count:k", "0 0")]
+    [InlineData("k", "1 1")]
+    public async Task Steps_of_counters_that_merge_and_those_with_quorums_of_their_own_stay_outside(string key, string quorums)
+    {
+        await using var client = _server.Connect();
+        await MeetAsync(client, client);
+        Assert.Equal("+OK", await client.AskAsync($"TOY.CONSISTENCY {quorums}"));
+        await SendWhileHeldAsync(client, $"MULTI; SET {key} 0; EXEC; {Increments(key)}", key);
+        Assert.Equal($"+OK; +QUEUED; [+OK]; {Counts()}", await RepliesAsync(client, 3 + Steps));
+        Assert.Equal(1 + Steps, WritesOf(key));
+    }
+
+    // The store of this door has no keys, so only the queue finds any.
+    [Fact]
+    public async Task A_write_of_a_collection_that_this_node_holds_goes_straight_to_the_queue_and_that_of_a_string_does_not()
+    {
+        await using var client = new RespServer(store: new RecordingToystore(), node: _node, time: TimeProvider.System).Connect();
+        Assert.Equal(":1", await client.AskAsync("SADD set a"));
+        Assert.Equal(":1", await client.AskAsync("EXPIRE set 100"));
+        Assert.Equal(":1", await client.AskAsync("DEL set"));
+        Assert.Equal(":0", await client.AskAsync("EXPIRE started 100"));
+    }
+
+    [Fact]
+    public async Task Transactions_are_under_way_together_with_other_requests()
+    {
+        await using var client = _server.Connect();
+        await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; GET b; EXEC; SET last 1", "last");
+        Assert.Equal("+OK; +OK; +QUEUED; +QUEUED; [:1 :0]; +OK; +QUEUED; [1]; +OK", await RepliesAsync(client, 9));
+    }
+
+    [Theory]
+    [InlineData("SET k 1; MULTI; GET k; EXEC", "+OK; +OK; +QUEUED; [1]")]
+    [InlineData("MULTI; SET k 1; EXEC; GET k", "+OK; +QUEUED; [+OK]; 1")]
+    [InlineData("SET k 1; MULTI; EVAL \"return redis.call('get', 'k')\" 0; EXEC", "+OK; +OK; +QUEUED; [1]")]
+    [InlineData("SET k 1; MULTI; DBSIZE; EXEC", "+OK; +OK; +QUEUED; [:2]")]
+    public async Task A_transaction_keeps_its_place_among_the_requests_of_its_keys(string requests, string replies)
+    {
+        await using var client = _server.Connect();
+        await SendWhileHeldAsync(client, requests, "k");
+        Assert.Equal(replies, await RepliesAsync(client, 4));
+    }
+
+    [Fact]
+    public async Task A_watched_transaction_is_under_way_together_with_the_next_watch()
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("WATCH a"));
+        await SendWhileHeldAsync(client, "MULTI; PUBLISH news a; INCR a; EXEC; WATCH b; GET b; SET other 1; UNWATCH", "other");
+        Assert.Equal("+OK; +QUEUED; +QUEUED; [:0 :1]; +OK; $-1; +OK; +OK", await RepliesAsync(client, 8));
+    }
+
+    // The client shows a null as an empty array.
+    [Theory]
+    [InlineData("SET k 1; MULTI; INCR k; EXEC", "+OK; +OK; +QUEUED; []")]
+    [InlineData("SET k 1; MULTI; INCR {k}other; EXEC", "+OK; +OK; +QUEUED; []")]
+    [InlineData("SADD {k} 1; WATCH {k}; MULTI; SADD {k} 2; SCARD k; EXEC", ":1; +OK; +OK; +QUEUED; +QUEUED; [:1 :0]")]
+    public async Task A_watch_sees_the_writes_of_its_connection_that_are_still_under_way(string requests, string replies)
+    {
+        await using var client = _server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("WATCH k"));
+        await SendWhileHeldAsync(client, requests, requests.Split(' ')[1]);
+        Assert.Equal(replies, await RepliesAsync(client, replies.Split(';').Length));
+    }
+
+    [Fact]
+    public async Task The_messages_of_a_transaction_wait_for_earlier_writes_and_keep_their_order()
+    {
+        await using var client = _server.Connect();
+        await using var listener = _server.Connect();
+        await listener.AskAsync("SUBSCRIBE news");
+        _store.HoldWrites();
+        await client.SendAsync(Lines("SET k 1; MULTI; PUBLISH news 1; EXEC; MULTI; PUBLISH news 2; EXEC; PUBLISH news 3"));
+        var first = await listener.AskAsync("PING");
+        _store.ReleaseWrites();
+        Assert.StartsWith("[pong", first, StringComparison.Ordinal);
+        Assert.Equal("[message news 1]; [message news 2]; [message news 3]", await RepliesAsync(listener, 3));
+    }
+
+    private static string Increments(string key) => string.Join("; ", Enumerable.Repeat($"INCR {key}", Steps));
+
+    private static string Counts() => string.Join("; ", Enumerable.Range(1, Steps).Select(static count => $":{count}"));
+
+    private static string Lines(string requests) => requests.Replace("; ", "\r\n", StringComparison.Ordinal) + "\r\n";
+
+    private static bool Has(StoreBatch batch, string key) => batch.Changes.ToArray().Any(change => change.Key.Key == key);
+
+    private static async Task<string> RepliesAsync(RespClient client, int count)
+    {
+        var replies = new List<string>();
+        while (replies.Count < count)
+        {
+            replies.Add(await client.ReplyAsync());
+        }
+
+        return string.Join("; ", replies);
+    }
+
+    private int WritesOf(string key) => _store.Asked.ToArray().Count(asked => Has(asked.Batch, key));
+
+    // Has a step of the second client wait for one of the first.
+    private async Task MeetAsync(RespClient first, RespClient second)
+    {
+        _store.HoldWrites();
+        await first.SendAsync("INCR met\r\n");
+        await second.SendAsync("INCR met\r\n");
+        _store.ReleaseWrites();
+        Assert.Equal((":1", ":2"), (await first.ReplyAsync(), await second.ReplyAsync()));
+    }
+
+    // No write ends before the disk has been given this key.
+    private async Task SendWhileHeldAsync(RespClient client, string requests, string until)
+    {
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _store.WhenAsked = batch => _ = Has(batch, until) && asked.TrySetResult();
+        _store.HoldWrites();
+        await client.SendAsync(Lines(requests));
+        try
+        {
+            await asked.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        }
+        finally
+        {
+            _store.ReleaseWrites(); // or the client cannot be disposed of
+        }
+    }
+}
