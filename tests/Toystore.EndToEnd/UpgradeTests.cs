@@ -23,10 +23,11 @@ public sealed class UpgradeTests : RealProcessTests
     private readonly WriteHistory _lastWrites = new(); // of Redis clients
     private readonly DateTimeOffset _later = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds()).AddDays(1);
 
-    // Each commit is one whose program people run.
+    // Each commit is a release, with the newest cluster level that it knows.
     [Theory]
-    [InlineData("5999143")]
-    public async Task Nodes_are_replaced_by_the_present_release_and_back_and_again_and_nothing_is_lost(string commit)
+    [InlineData("056d2e3", 5)]
+    [InlineData("5999143", 1)]
+    public async Task Nodes_are_replaced_by_the_present_release_and_back_and_again_and_nothing_is_lost(string commit, int level)
     {
         var earlier = await EarlierBuild.ToystoreDllAsync(commit, Cancel);
         var cluster = NewCluster(new ClusterShape(4));
@@ -60,7 +61,11 @@ public sealed class UpgradeTests : RealProcessTests
             },
             mayFail: true
         );
-        await UseAsync(cluster, "finished", () => FinishAsync(cluster, away, earlier));
+
+        // A release of the newest level has no upgrade to finish, and is never refused.
+        await UseAsync(cluster, "finished", () =>
+            level < ClusterLevel.Newest ? FinishAsync(cluster, away, earlier) : ReplaceAsync(cluster, [away], Dotnet.ToystoreDll)
+        );
         await ExpectAllNamesAsync(cluster);
     }
 

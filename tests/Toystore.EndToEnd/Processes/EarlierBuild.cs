@@ -4,8 +4,8 @@ using System.Formats.Tar;
 namespace Toystore.EndToEnd.Processes;
 
 /// <summary>
-/// The command line of an earlier commit, built from the history of this repository: once for each commit, and kept under
-/// <c>artifacts/earlier</c>, which git ignores.
+/// The command line of an earlier commit, built from the history of this repository: once for each commit, and kept for all
+/// clones in <c>~/.cache/toystore/earlier</c>.
 /// </summary>
 internal static class EarlierBuild
 {
@@ -21,7 +21,10 @@ internal static class EarlierBuild
 
     private static async Task<string> BuildAsync(string commit, CancellationToken cancellationToken)
     {
-        var built = Path.Combine(Dotnet.Repository, "artifacts", "earlier", commit);
+        var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } set
+            ? set
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
+        var built = Path.Combine(cache, "toystore", "earlier", commit);
         if (!Directory.Exists(built))
         {
             var sources = built + ".sources"; // what a run left behind that was killed, the next one replaces
@@ -58,12 +61,12 @@ internal static class EarlierBuild
         var archive = Path.Combine(folder, "sources.tar");
         var archived = await RunGitAsync(["archive", "--output", archive, commit], cancellationToken);
         Assert.SkipWhen(
-            archived.ExitCode != 0 && Environment.GetEnvironmentVariable("TOYSTORE_NO_HISTORY") == "1",
-            $"This clone has no history, and nowhere to fetch it from, so commit {commit} cannot be built."
+            archived.ExitCode != 0 && (await RunGitAsync(["rev-parse", "--is-shallow-repository"], cancellationToken)).Output != "false\n",
+            $"This checkout has no history, so commit {commit} cannot be built. A shallow clone gets it with: git fetch --unshallow"
         );
         Assert.True(
             archived.ExitCode == 0,
-            $"This test builds commit {commit} from the history of the repository, and git does not find it there: {archived.Error.Trim()}\nA clone that has no history gets it with: git fetch --unshallow"
+            $"This test builds commit {commit} from the history of the repository, and git does not find it there: {archived.Error.Trim()}"
         );
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false, cancellationToken);
     }

@@ -1,0 +1,121 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
+using Toystore.Client;
+using Toystore.Core;
+using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Redis;
+
+namespace Toystore.EndToEnd;
+
+/// <summary>
+/// The data directories and the backup that the release 056d2e3 wrote, in <c>tests/Released</c>. Its cluster had three nodes; n3 was killed
+/// and missed the keys under <c>missed/</c>.
+/// </summary>
+public sealed class ReleasedDataTests : RealProcessTests
+{
+    private const int PortOffset = 600; // the addresses are part of the stored topology
+    private const string BigSha256 = "5d723c7d48a7043cbfee55f1e914905fbccceec782406ec4062c34b8a66d728c";
+
+    private static readonly (Key Key, string Text)[] Strings =
+    [
+        .. Enumerable.Range(1, 400).Select(i => ((Key)$"plain/{i}", $"value {i}")),
+        .. Enumerable.Range(1, 20).Select(i => ((Key)$"missed/{i}", $"missed {i}")),
+        ("json", """{"a":1}"""),
+        ("expires-2126", "never gone"),
+        (Key.From(Convert.FromHexString("610062ff")), "bin"),
+        ("grüße/日本", "täglich"),
+        ("redis:string", "hello"),
+        ("redis:counter", "42"),
+        ("redis:append", "abcdef"),
+        ("redis:empty", ""),
+    ];
+
+    // Requests, and the words of their replies.
+    private static readonly (string Request, string Reply)[] Replies =
+    [
+        ("EXISTS deleted c:gone", "0"),
+        ("HGET c:hash a", "1"),
+        ("HLEN c:hash", "2"),
+        ("SMISMEMBER c:set x y z", "1 0 1"),
+        ("ZRANGE c:zset 0 -1 WITHSCORES", "low -inf one 1.5 three 3"),
+        ("LRANGE c:list 0 -1", "b c between d"),
+        ("SCARD c:expires", "1"),
+        ("EXPIRE c:expires 100 NX", "0"),
+        ("EXPIRE redis:ttl 100 GT", "0"),
+        ("EXISTS redis:ttl", "1"),
+        ("GET c:was-set", "string"),
+        ("PFCOUNT c:hll", "3"),
+        ("BITPOS c:bits 1", "100"),
+        ("GEOHASH c:places berlin", "u33d8vmddt0"),
+        ("XRANGE c:stream - +", "1-1 f one 2-1 f two"),
+        ("XPENDING c:stream workers", "1 1-1 1-1 w1 1"),
+        ("SCARD c:large", "5000"),
+        ("AUTH shop a-secret-of-this-sample", "OK"),
+        ("HGET c:hash a", "1"),
+    ];
+
+    [Fact]
+    public async Task Data_of_a_release_opens_whole_and_its_backup_restores()
+    {
+        await ExtractAsync("data.tgz");
+        await ExtractAsync("backup.tgz");
+        var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
+        await Patience.UntilAsync(
+            "the nodes have started",
+            () => dev.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !dev.IsRunning,
+            Cancel
+        );
+        Assert.True(dev.IsRunning, dev.Text);
+        foreach (var node in Enumerable.Range(1, 3))
+        {
+            await ExpectAllAsync(node);
+        }
+
+        using var redis = await RawRedis.ConnectAsync(7101 + PortOffset, Cancel);
+        Assert.Equal(":6\r\n", redis.Ask("DEL", "plain/1", "big", "siblings", "c:list", "c:stream", "c:large"));
+        (await ToystoreAsync("restore", Path.Combine(Root, "backup"), "--node", $"127.0.0.1:{8101 + PortOffset}")).Expect(0);
+        await ExpectAllAsync(2);
+
+        dev.Interrupt();
+        (await dev.EndAsync(Cancel)).Expect(0);
+    }
+
+    private static async Task ExpectAllAsync(int node)
+    {
+        using var client = new ToystoreHttpClient(
+            new ToystoreHttpOptions
+            {
+                Nodes = [new Uri($"http://127.0.0.1:{8100 + PortOffset + node}")],
+                Timeout = Patience.Limit,
+                RingInterval = null,
+            }
+        );
+        foreach (var (key, text) in Strings)
+        {
+            Assert.Equal((key, text), (key, Encoding.UTF8.GetString(Assert.Single(await ReadAsync(client, key)))));
+        }
+
+        Assert.Equal(["first", "second"], (await ReadAsync(client, "siblings")).Select(Encoding.UTF8.GetString).Order());
+        Assert.Equal(BigSha256, Convert.ToHexStringLower(SHA256.HashData(Assert.Single(await ReadAsync(client, "big")))));
+
+        using var redis = await RawRedis.ConnectAsync(7100 + PortOffset + node, Cancel);
+        Assert.All(Replies, each => Assert.Equal(each.Reply, Words(redis.Ask(each.Request.Split(' ')))));
+    }
+
+    private static async Task<IEnumerable<byte[]>> ReadAsync(ToystoreHttpClient client, Key key) =>
+        Assert
+            .IsType<ReadOutcome.Found>(await client.GetAsync(key, cancellationToken: Cancel))
+            .Values.Select(value => value.Bytes.ToArray());
+
+    private static string Words(string reply) =>
+        string.Join(' ', reply.Split("\r\n")[..^1].Where(line => line[0] is not ('*' or '$')).Select(line => line.TrimStart(':', '+')));
+
+    private async Task ExtractAsync(string archive)
+    {
+        await using var file = File.OpenRead(Path.Combine(Dotnet.Repository, "tests", "Released", "056d2e3", archive));
+        await using var tar = new GZipStream(file, CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(tar, Root, overwriteFiles: false, Cancel);
+    }
+}
