@@ -12,6 +12,7 @@ public abstract class RealProcessTests : IAsyncDisposable
     private const int LinesShown = 60;
 
     private readonly List<RealCluster> _clusters = [];
+    private readonly List<RealCluster> _shared = [];
     private readonly List<RunningProcess> _commands = [];
     private readonly List<IAsyncDisposable> _surroundings = [];
 
@@ -28,6 +29,7 @@ public abstract class RealProcessTests : IAsyncDisposable
         var failed = TestContext.Current.TestState?.Result == TestResult.Failed;
         foreach (
             var (name, text) in _clusters
+                .Concat(_shared)
                 .SelectMany(cluster => cluster.Nodes)
                 .Select(node => (node.Id, node.Text))
                 .Concat(_commands.Select(command => ($"process {command.Id}", command.Text)))
@@ -74,6 +76,15 @@ public abstract class RealProcessTests : IAsyncDisposable
         var cluster = NewCluster(shape);
         await cluster.StartAsync(Cancel);
         return cluster;
+    }
+
+    /// <summary>An empty cluster that outlives the test. The class must be in the collection <see cref="SharedClusters"/>.</summary>
+    internal async Task<RealCluster> SharedClusterAsync(int nodes)
+    {
+        var clusters = await TestContext.Current.GetFixture<SharedClusters>();
+        Assert.True(clusters is not null, $"Put this class into the collection {nameof(SharedClusters)}.");
+        _shared.Add(await clusters.EmptyAsync(nodes, Cancel));
+        return _shared[^1];
     }
 
     /// <summary>A process that is ended with the test, if it still runs.</summary>

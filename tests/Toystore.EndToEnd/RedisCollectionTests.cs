@@ -1,9 +1,9 @@
-using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd;
 
 /// <summary>Hashes, sets, lists and transactions on three nodes, next to a real Redis.</summary>
+[Collection(nameof(SharedClusters))]
 public sealed class RedisCollectionTests : RealProcessTests
 {
     private const int Requests = 3000;
@@ -36,7 +36,7 @@ public sealed class RedisCollectionTests : RealProcessTests
     [Fact]
     public async Task Replies_are_those_of_redis_for_keys_in_one_slot_and_in_several()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await SharedClusterAsync(3);
         var redis = await StartRedisAsync();
         await RedisComparison.RunAsync((redis, cluster[1].RedisPort), 2, Draw(new Random(1), "{one}"), Normalize, Cancel);
         await RedisComparison.RunAsync((redis, cluster[2].RedisPort), 3, Draw(new Random(2), "{two}"), Normalize, Cancel);

@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>Messages over Redis' protocol: beside a real Redis, and with the programs that people have.</summary>
+[Collection(nameof(SharedClusters))]
 public sealed class RedisMessageTests : RealProcessTests
 {
     [Theory]
@@ -11,7 +12,7 @@ public sealed class RedisMessageTests : RealProcessTests
     [InlineData(3, 2)]
     public async Task Listeners_are_told_what_redis_tells_them_byte_for_byte(int version, int seed)
     {
-        var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Durability = "os" });
+        var cluster = await SharedClusterAsync(1);
         List<RawRedis[]> doors = [];
         foreach (var port in (int[])[await StartRedisAsync(), cluster[1].RedisPort])
         {

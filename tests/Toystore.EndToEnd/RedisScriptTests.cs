@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd;
 
 /// <summary>Scripts on three nodes, next to a real Redis.</summary>
+[Collection(nameof(SharedClusters))]
 public sealed class RedisScriptTests : RealProcessTests
 {
     private const string Increment = "return redis.call('incr', KEYS[1])";
@@ -13,7 +13,7 @@ public sealed class RedisScriptTests : RealProcessTests
     [Fact]
     public async Task Replies_are_those_of_redis()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await SharedClusterAsync(3);
         var redis = await StartRedisAsync();
         foreach (var version in (int[])[2, 3])
         {
@@ -31,7 +31,7 @@ public sealed class RedisScriptTests : RealProcessTests
     public async Task Scripts_sent_to_all_nodes_at_once_run_one_at_a_time_and_within_one_slot()
     {
         const string ReadAndWrite = "local n = (redis.call('get', KEYS[1]) or 0) + 1 redis.call('set', KEYS[1], n) return n";
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await SharedClusterAsync(3);
         var replies = await Task.WhenAll(Enumerable.Range(1, 3).Select(node => Task.Run(() => CountAsync(cluster[node].RedisPort))));
         Assert.Equal(Enumerable.Range(1, 300).Select(number => $":{number}\r\n").Order(), replies.SelectMany(some => some).Order());
 

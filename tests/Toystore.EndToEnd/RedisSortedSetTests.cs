@@ -6,6 +6,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>Sorted sets, places, <c>SORT</c>, bits and HyperLogLogs on three nodes, next to a real Redis.</summary>
+[Collection(nameof(SharedClusters))]
 public sealed partial class RedisSortedSetTests : RealProcessTests
 {
     [Fact]
@@ -42,7 +43,7 @@ public sealed partial class RedisSortedSetTests : RealProcessTests
         var redis = await StartRedisAsync();
         using var connection = await RawRedis.ConnectAsync(redis, Cancel);
         connection.Ask("CONFIG", "SET", "hz", "500"); // how often Redis looks at the timeouts of blocked clients
-        return (await StartClusterAsync(new ClusterShape(3) { Durability = "os" }), redis);
+        return (await SharedClusterAsync(3), redis);
     }
 
     // The keys are in one slot with RESP2, and in several with RESP3.

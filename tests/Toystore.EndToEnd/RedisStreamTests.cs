@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
-using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd;
 
 /// <summary>Streams on three nodes, next to a real Redis.</summary>
+[Collection(nameof(SharedClusters))]
 public sealed partial class RedisStreamTests : RealProcessTests
 {
     private const int Requests = 1500;
@@ -33,7 +33,7 @@ public sealed partial class RedisStreamTests : RealProcessTests
     [Fact]
     public async Task Replies_are_those_of_redis_for_keys_in_one_slot_and_in_several()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await SharedClusterAsync(3);
         var redis = await StartRedisAsync();
         await RedisComparison.RunAsync((redis, cluster[1].RedisPort), 2, Draw(new Random(1), "{one}"), Normalize, Cancel);
         await RedisComparison.RunAsync((redis, cluster[2].RedisPort), 3, Draw(new Random(2), ""), Normalize, Cancel);
@@ -43,7 +43,7 @@ public sealed partial class RedisStreamTests : RealProcessTests
     [Fact]
     public async Task Readers_that_wait_get_what_is_added_through_another_node()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await SharedClusterAsync(3);
         using var writer = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
         using var anna = await RawRedis.ConnectAsync(cluster[2].RedisPort, Cancel);
         using var bert = await RawRedis.ConnectAsync(cluster[3].RedisPort, Cancel);
