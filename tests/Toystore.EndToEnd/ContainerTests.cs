@@ -4,6 +4,7 @@ using YamlDotNet.RepresentationModel;
 namespace Toystore.EndToEnd;
 
 /// <summary>The container image, as users build it and run it with the files of <c>toystore init</c>.</summary>
+[FullCheck]
 public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTests, IClassFixture<ContainerTests.Built>
 {
     private const string User = "1654"; // `app` of .NET's images, to whom /home/app belongs

@@ -11,6 +11,7 @@ namespace Toystore.EndToEnd.Console;
 /// Every page of the console on a telephone and on a large screen, in light and dark: axe-core, from npm, has nothing to say about it, and
 /// nothing is cut off.
 /// </summary>
+[FullCheck]
 public sealed class AccessibilityTests : LocalClusterTests
 {
     private const string Axe = "axe-core@4.14.1";

@@ -33,7 +33,7 @@ internal sealed record CampaignOptions
 internal sealed class MutationCampaign(TextWriter output)
 {
     private const int SeedsFew = 5;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20); // ./check leaves a seed only what other tests do not need
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20); // in ./check full, other tests get the processors first
 
     /// <summary>All were found.</summary>
     public const int AllFound = 0;
