@@ -2,7 +2,7 @@ using Xunit.v3;
 
 namespace Toystore.Testing;
 
-/// <summary>Puts a test or a class into a category, by which <c>./check</c> selects tests. A test without one runs in every check.</summary>
+/// <summary>Gives a test or a class a category, by which <c>./check</c> selects. A test without one runs in every check.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 internal abstract class CategoryAttribute(string category) : Attribute, ITraitAttribute
 {

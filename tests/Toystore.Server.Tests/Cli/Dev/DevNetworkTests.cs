@@ -23,7 +23,7 @@ public sealed class DevNetworkTests : IDisposable
     private static readonly DevFaults Late = new() { LateBy = new Dictionary<string, double> { [Here] = 200 } };
 
     private readonly string _directory = Directory.CreateTempSubdirectory("toystore-test-").FullName;
-    private readonly FakeTimeProvider _time = new();
+    private readonly ManualTime _time = new();
     private readonly DevNetwork _network;
 
     public DevNetworkTests() => _network = new DevNetwork(FaultsFile, Here, _time);

@@ -164,7 +164,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_peer_that_hangs_costs_its_calls_their_deadline_and_becomes_suspect()
     {
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(2)).AsTask()).ToArray();
@@ -222,7 +222,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_late_answer_is_dropped_and_the_next_one_makes_the_peer_good_again()
     {
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(1)).AsTask()).ToArray();
@@ -245,7 +245,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_suspect_peer_that_stays_silent_gets_a_new_connection()
     {
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var calls = "abc".Select(first => both.AskAsync(Neighbours.Digest(first), within: TimeSpan.FromSeconds(11)).AsTask()).ToArray();
@@ -263,7 +263,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_peer_that_accepts_and_does_not_greet_is_suspect_not_refusing()
     {
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
         var call = both.AskAsync(Neighbours.Digest('a')).AsTask();

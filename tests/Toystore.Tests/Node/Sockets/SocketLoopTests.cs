@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Sockets;
 
 public sealed class SocketLoopTests : IAsyncLifetime
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly ManualTime _time = new();
     private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private SocketLoops _loops = null!;
     private IConnectionListener _listener = null!;
