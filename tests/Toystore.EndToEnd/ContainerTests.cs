@@ -202,7 +202,8 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         /// <summary>The image; skips the test where no container can run.</summary>
         internal ContainerImage Require()
         {
-            Assert.SkipWhen(_image is null, _problem ?? "");
+            Machine.Require(_image is not null, _problem ?? "");
+            Machine.RequireProgram("ip");
             Assert.Equal(User, _image.User);
             return _image;
         }

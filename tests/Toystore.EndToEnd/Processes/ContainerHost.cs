@@ -35,9 +35,9 @@ internal sealed class ContainerHost : IAsyncDisposable
     /// <summary>Why this machine cannot run containers; null if it can.</summary>
     public static async Task<string?> ProblemAsync(CancellationToken cancellationToken)
     {
-        if (Environment.UserName != "root")
+        if (Environment.UserName != "root" || Machine.Find("unshare") is null)
         {
-            return "This test runs containers, and that takes root.";
+            return "This test runs containers, and that takes root and unshare.";
         }
 
         await using var probe = RunningProcess.Start(

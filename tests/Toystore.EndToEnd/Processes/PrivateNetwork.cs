@@ -37,6 +37,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     public static async Task<PrivateNetwork> CreateAsync(CancellationToken cancellationToken)
     {
         Machine.RequireRoot();
+        Machine.RequireProgram("ip");
         Machine.RequireProgram("iptables");
         await RemoveLeftoversAsync(cancellationToken);
         var taken = NetworkInterface
