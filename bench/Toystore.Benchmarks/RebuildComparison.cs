@@ -126,7 +126,7 @@ internal static class RebuildComparison
         foreach (var file in directory.EnumerateFiles("*", SearchOption.AllDirectories))
         {
             using var open = File.Open(file.FullName, FileMode.Open, FileAccess.ReadWrite);
-            open.Flush(flushToDisk: true);
+            DurableFile.Sync(open);
             _ = Advise(open.SafeFileHandle, 0, 0, AdviceDontNeed);
         }
     }

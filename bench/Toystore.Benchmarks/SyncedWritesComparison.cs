@@ -102,7 +102,7 @@ public static class SyncedWritesComparison
         for (; clock.Elapsed < RoundLength; count++)
         {
             file.Write(value);
-            file.Flush(flushToDisk: true);
+            DurableFile.Sync(file);
         }
 
         return count / clock.Elapsed.TotalSeconds;

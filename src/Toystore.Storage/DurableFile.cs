@@ -19,11 +19,22 @@ public static class DurableFile
         using (var file = new FileStream(path + ".new", FileMode.Create, FileAccess.Write))
         {
             file.Write(Encoding.UTF8.GetBytes(text));
-            file.Flush(flushToDisk: true);
+            Sync(file);
         }
 
         File.Move(path + ".new", path, overwrite: true);
         DirectorySync.Sync(directory);
+    }
+
+    /// <summary>
+    /// Writes the buffer of an open file and syncs the file to the disk. Unlike <c>Flush(true)</c>, it reports a failed
+    /// sync. The name of a new file needs a sync of its own.
+    /// </summary>
+    /// <exception cref="IOException">The write or the sync failed.</exception>
+    public static void Sync(FileStream file)
+    {
+        file.Flush();
+        FileSync.Sync(file.SafeFileHandle, file.Name);
     }
 
     /// <summary>

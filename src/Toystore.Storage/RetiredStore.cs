@@ -56,7 +56,7 @@ public sealed record RetiredStore(string Directory)
     {
         using var file = new FileStream(Path.Combine(Directory, Refused), FileMode.Append, FileAccess.Write);
         file.Write(Encoding.UTF8.GetBytes(string.Concat(keys.Select(key => key + "\n"))));
-        file.Flush(flushToDisk: true);
+        DurableFile.Sync(file);
     }
 
     /// <summary>Marks the store as completely offered. <paramref name="what"/> describes the outcome.</summary>

@@ -141,9 +141,18 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
         Directory.CreateDirectory(directory);
         using var file = new FileStream(KeyOf(name), options);
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        file.Write(Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem() + "\n"));
-        file.Flush(flushToDisk: true);
-        return key;
+        try
+        {
+            file.Write(Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem() + "\n"));
+            DurableFile.Sync(file);
+            return key;
+        }
+        catch (IOException)
+        {
+            key.Dispose();
+            File.Delete(file.Name); // keys are never replaced, so a broken one would block the next attempt
+            throw;
+        }
     }
 
     private X509Certificate2 ReadAuthority()

@@ -83,7 +83,7 @@ internal sealed class InitFiles(string directory)
                 File.SetUnixFileMode(beside, Public);
             }
 
-            stream.Flush(flushToDisk: true); // before the rename: a name can reach the disk before the contents of its file
+            DurableFile.Sync(stream); // before the rename: a name can reach the disk before the contents of its file
         }
 
         File.Move(beside, path, overwrite: true);

@@ -40,7 +40,7 @@ internal sealed class NewFile : IDisposable
     /// <summary>Syncs the file, gives it its name, and syncs that.</summary>
     public void Commit()
     {
-        Stream.Flush(flushToDisk: true);
+        DurableFile.Sync(Stream);
         Stream.Dispose();
         File.Move(_temporary, _path, overwrite: true);
         DurableFile.SyncAll(Path.GetDirectoryName(_path)!);

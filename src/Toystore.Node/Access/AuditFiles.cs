@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Toystore.Storage;
 using Toystore.Storage.Rocks;
 
 namespace Toystore.Node.Access;
@@ -45,18 +46,21 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
             try
             {
                 file.Write(System.Text.Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: syncs);
+                if (syncs)
+                {
+                    DurableFile.Sync(file);
+                }
+
+                if (length == 0)
+                {
+                    DirectorySync.Sync(directory);
+                    DirectorySync.SyncNameOf(directory);
+                }
             }
             catch (IOException)
             {
                 file.SetLength(length);
                 throw;
-            }
-
-            if (length == 0)
-            {
-                DirectorySync.Sync(directory);
-                DirectorySync.SyncNameOf(directory);
             }
         }
 

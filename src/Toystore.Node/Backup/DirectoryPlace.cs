@@ -20,7 +20,7 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
                 using (var file = File.OpenHandle(draft, FileMode.CreateNew, FileAccess.Write))
                 {
                     RandomAccess.Write(file, bytes.Span, 0);
-                    RandomAccess.FlushToDisk(file);
+                    FileSync.Sync(file, path);
                 }
 
                 File.Move(draft, path, overwrite: true);

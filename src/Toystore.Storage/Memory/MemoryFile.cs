@@ -38,7 +38,7 @@ internal static class MemoryFile
             using (var file = new FileStream(Path.Combine(partial, FileName), FileMode.Create, FileAccess.Write))
             {
                 Write(file, level, records);
-                file.Flush(flushToDisk: true);
+                DurableFile.Sync(file);
             }
 
             DirectorySync.Sync(partial);

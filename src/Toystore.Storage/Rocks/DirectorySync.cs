@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace Toystore.Storage.Rocks;
 
@@ -17,7 +16,7 @@ internal static partial class DirectorySync
     {
         if (!OperatingSystem.IsWindows())
         {
-            Require(directory, Call(directory, fsync));
+            FileSync.Require(directory, Call(directory, fsync));
         }
     }
 
@@ -40,7 +39,7 @@ internal static partial class DirectorySync
             return;
         }
 
-        Require(above, error);
+        FileSync.Require(above, error);
     }
 
     /// <summary>Syncs the whole file system of a directory, where the system can do that.</summary>
@@ -54,21 +53,7 @@ internal static partial class DirectorySync
             return;
         }
 
-        Require(directory, error);
-    }
-
-    /// <summary>Syncs the bytes of a file, and its length, but not its times. .NET's own sync passes over some errors.</summary>
-    /// <exception cref="IOException">The system refused.</exception>
-    public static void SyncData(SafeFileHandle file)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(file);
-        }
-        else if (fdatasync(file) != 0)
-        {
-            Require("A file", Marshal.GetLastPInvokeError());
-        }
+        FileSync.Require(directory, error);
     }
 
     // Returns the number of the error; 0 for none.
@@ -85,22 +70,11 @@ internal static partial class DirectorySync
         return error;
     }
 
-    private static void Require(string directory, int error)
-    {
-        if (error != 0)
-        {
-            throw new IOException($"{directory} could not be synced to disk: {Marshal.GetPInvokeErrorMessage(error)}");
-        }
-    }
-
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fsync(int handle);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int fdatasync(SafeFileHandle file);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int syncfs(int handle);

@@ -312,7 +312,7 @@ internal sealed record LogDamage(string File, long At)
     {
         using var file = new FileStream(File, FileMode.Open, FileAccess.Write);
         file.SetLength(At);
-        file.Flush(flushToDisk: true);
+        DurableFile.Sync(file);
     }
 
     /// <inheritdoc/>

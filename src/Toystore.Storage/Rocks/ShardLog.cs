@@ -73,7 +73,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         {
             _zerosEnd = 0;
             RandomAccess.SetLength(_current!.File, _lengthBefore);
-            DirectorySync.SyncData(_current.File);
+            FileSync.SyncData(_current.File, _current.Path);
             return true;
         }
         catch (Exception problem) when (IsOfDisk(problem))
@@ -118,7 +118,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
 
             try
             {
-                DirectorySync.SyncData(_current.File);
+                FileSync.SyncData(_current.File, _current.Path);
                 Volatile.Write(ref _synced, written);
                 Volatile.Write(ref _lengthSynced, length);
             }

@@ -54,7 +54,8 @@ internal sealed class SmallDisk : IDisposable
         _mount.Delete();
     }
 
-    private static void Run(string command)
+    /// <summary>Runs a command that needs root, and fails the test if it fails.</summary>
+    public static void Run(string command)
     {
         var space = command.IndexOf(' ', StringComparison.Ordinal);
         using var process = Process.Start(new ProcessStartInfo(command[..space], command[(space + 1)..]) { RedirectStandardError = true })!;
