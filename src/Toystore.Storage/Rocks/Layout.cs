@@ -32,9 +32,9 @@ internal static class Layout
     {
         try
         {
-            if (File.Exists(Path.Combine(directory, FileName)))
+            if (ReadLines(directory) is { } lines)
             {
-                return Read(directory, levelMax);
+                return Parse(lines, directory, levelMax);
             }
 
             if (Directory.Exists(ShardDirectory(directory, 0)))
@@ -155,9 +155,21 @@ internal static class Layout
     public static StoreException Unusable(string directory, Exception problem) =>
         new($"The store's directory {directory} cannot be used: {problem.Message}", problem);
 
-    private static (int Level, int Shards, bool Creating) Read(string directory, int levelMax)
+    // Null if the file is missing. File.Exists would also take a failing disk for that.
+    private static string[]? ReadLines(string directory)
     {
-        var lines = File.ReadAllLines(Path.Combine(directory, FileName));
+        try
+        {
+            return File.ReadAllLines(Path.Combine(directory, FileName));
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    private static (int Level, int Shards, bool Creating) Parse(string[] lines, string directory, int levelMax)
+    {
         if (
             lines.Length > 0
             && lines[0].StartsWith(FirstWords, StringComparison.Ordinal)

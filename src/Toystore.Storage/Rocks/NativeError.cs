@@ -26,6 +26,12 @@ internal enum NativeErrorKind : byte
     /// <summary>The bytes on the disk are not those that were written.</summary>
     Corrupt,
 
+    /// <summary>A file of the database does not exist.</summary>
+    Missing,
+
+    /// <summary>This process lacks the permission for a file.</summary>
+    Denied,
+
     /// <summary>Any other error, such as a failing disk.</summary>
     Broken,
 }
@@ -54,7 +60,9 @@ internal readonly record struct NativeError(NativeErrorKind Kind, string? Messag
         return message is null ? new NativeError(NativeErrorKind.Incomplete, null) : Of(message, directory);
     }
 
-    /// <summary>Returns the error for a text of RocksDB.</summary>
+    /// <summary>
+    /// Returns the error for a text of RocksDB. RocksDB labels some errors of the system as corruption, so the system's words come first.
+    /// </summary>
     public static NativeError Of(string message, string? directory = null)
     {
         var words = directory is null ? message : message.Replace(directory, "", StringComparison.Ordinal);
@@ -63,7 +71,9 @@ internal readonly record struct NativeError(NativeErrorKind Kind, string? Messag
             : Says("Read-only file system") ? NativeErrorKind.ReadOnly
             : Says("While lock file") || Says("lock hold by current process") || Says("lock held by current process")
                 ? NativeErrorKind.Locked
-            : message.StartsWith("Corruption", StringComparison.Ordinal) ? NativeErrorKind.Corrupt
+            : Says("Permission denied") || Says("Operation not permitted") || Says("is denied") ? NativeErrorKind.Denied
+            : Says("No such file") || Says("does not exist") || Says("cannot find the") ? NativeErrorKind.Missing
+            : message.StartsWith("Corruption", StringComparison.Ordinal) && !Says("IO error") ? NativeErrorKind.Corrupt
             : NativeErrorKind.Broken;
         return new NativeError(kind, message, kind is NativeErrorKind.NoSpace or NativeErrorKind.ReadOnly && !Says("sync"));
 

@@ -261,7 +261,7 @@ internal sealed unsafe partial class Shard
         {
             return null;
         }
-        catch (IOException)
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             return "";
         }

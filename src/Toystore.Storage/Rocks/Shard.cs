@@ -53,12 +53,18 @@ internal sealed unsafe partial class Shard : IDisposable
             NativeErrorKind.ReadOnly => throw new StoreException(
                 $"{directory} cannot be opened because its file system is mounted read-only. Mount it writable and start again. ({error.Message})"
             ),
-            _ => throw new StoreException(
+            NativeErrorKind.Denied => throw new StoreException(
+                $"{directory} cannot be opened because this process lacks the permission for some of its files. Start the node as the user who owns them, or give them to this one (chown -R). ({error.Message})"
+            ),
+            NativeErrorKind.Corrupt or NativeErrorKind.Missing => throw new StoreException(
                 $"{directory} cannot be opened: its files are damaged, or are not a store's. {Layout.Advice(Path.GetDirectoryName(directory)!)} ({error.Message})"
             )
             {
                 IsDamage = true,
             },
+            _ => throw new StoreException(
+                $"{directory} cannot be opened, but no damage was found in its files. Check the disk and the limits of the process, and start again. ({error.Message})"
+            ),
         };
     }
 
@@ -295,9 +301,9 @@ internal sealed unsafe partial class Shard : IDisposable
 
     private NativeError OpenDatabase()
     {
-        if (ShardCheck.FindDamage(_directory, _tuning) is { } damage)
+        if (ShardCheck.Run(_directory, _tuning) is { Kind: not NativeErrorKind.None } refusal)
         {
-            return new NativeError(NativeErrorKind.Corrupt, damage.ToString());
+            return refusal;
         }
 
         var before = _tuning.AcceptsDamagedLogs ? "" : ManifestName(); // a cut log may bring back records whose names are gone
@@ -413,7 +419,7 @@ internal sealed record ShardTrouble(StoreWrite Outcome, string Sentence)
                 StoreWrite.ReadOnly,
                 $"The file system of {directory} is mounted read-only: mount it writable, and writes go on by themselves. ({error.Message})"
             ),
-            _ when error.Message?.StartsWith("Corruption", StringComparison.Ordinal) == true => new ShardTrouble(
+            NativeErrorKind.Corrupt or NativeErrorKind.Missing => new ShardTrouble(
                 StoreWrite.Failed,
                 $"Files in {directory} are damaged; reads go on as far as they can. {Layout.Advice(Path.GetDirectoryName(directory)!)} ({error.Message})"
             ),

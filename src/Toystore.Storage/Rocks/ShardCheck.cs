@@ -6,10 +6,22 @@ namespace Toystore.Storage.Rocks;
 internal static class ShardCheck
 {
     /// <summary>
-    /// Returns the damage because of which a shard must not be opened; null if there is none. If damaged logs are accepted, they are cut
-    /// before the damage instead.
+    /// Returns the error because of which a shard must not be opened; <c>default</c> if there is none. If damaged logs are accepted, they
+    /// are cut before the damage instead.
     /// </summary>
-    public static LogDamage? FindDamage(string directory, Tuning tuning)
+    public static NativeError Run(string directory, Tuning tuning)
+    {
+        try
+        {
+            return FindDamage(directory, tuning) is { } damage ? new NativeError(NativeErrorKind.Corrupt, damage.ToString()) : default;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return NativeError.Of(problem.Message, directory); // a log could not be cut
+        }
+    }
+
+    private static LogDamage? FindDamage(string directory, Tuning tuning)
     {
         if (LogCheck.FindInManifest(directory) is { } damage)
         {

@@ -30,8 +30,9 @@ public sealed class CorruptionTests : IDisposable
             {
                 store = Open(damaged);
             }
-            catch (StoreException)
+            catch (StoreException problem)
             {
+                Assert.True(problem.IsDamage, problem.Message);
                 refused++;
                 continue;
             }
