@@ -369,7 +369,7 @@ public sealed class RocksDbStore : IStore
         );
 
     /// <summary>
-    /// Completes all waiting writes, syncs the log to the disk, and closes. Later reads and writes throw <see
+    /// Completes all waiting writes, flushes the log to sorted files, and closes. Later reads and writes throw <see
     /// cref="ObjectDisposedException"/>; snapshots are lost.
     /// </summary>
     public async ValueTask DisposeAsync()

@@ -111,6 +111,22 @@ internal sealed unsafe partial class Shard
         }
     }
 
+    // After a clean stop nothing depends on the files *.log. If the disk refuses, the log stays, and the next start replays it.
+    private void FlushLog()
+    {
+        try
+        {
+            if (_log is not null && TryEmptyLog())
+            {
+                LogMarker.Remove(_directory);
+            }
+        }
+        catch (Exception problem) when (ShardLog.IsOfDisk(problem))
+        {
+            // A marker that stays does no harm while the empty log is there.
+        }
+    }
+
     private bool TryEmptyLog()
     {
         try

@@ -194,10 +194,11 @@ internal sealed unsafe partial class Shard : IDisposable
         _gate.Open();
     }
 
-    /// <summary>Syncs the log to the disk and closes the database for good. For the writer thread only.</summary>
+    /// <summary>Flushes the log to sorted files and closes the database for good. For the writer thread only.</summary>
     public void Dispose()
     {
         CloseGate(forGood: true);
+        FlushLog();
         CloseDatabase();
         Native.rocksdb_writebatch_destroy(_batch);
         Native.rocksdb_writebatch_destroy(_saved);

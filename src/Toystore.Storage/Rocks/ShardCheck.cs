@@ -13,11 +13,19 @@ internal static class ShardCheck
     {
         try
         {
+            if (!tuning.AcceptsDamagedLogs && LogMarker.IsLogMissing(directory))
+            {
+                return new NativeError(
+                    NativeErrorKind.Missing,
+                    "The files *.log had the newest writes, and were deleted. Keep log cleaners out of this directory."
+                );
+            }
+
             return FindDamage(directory, tuning) is { } damage ? new NativeError(NativeErrorKind.Corrupt, damage.ToString()) : default;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            return NativeError.Of(problem.Message, directory); // a log could not be cut
+            return NativeError.Of(problem.Message, directory); // the directory could not be listed, or a log not be cut
         }
     }
 

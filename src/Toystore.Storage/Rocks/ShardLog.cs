@@ -140,6 +140,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
         try
         {
+            LogMarker.Create(directory);
             DirectorySync.Sync(directory);
             return new Segment(path, file);
         }
@@ -174,22 +175,8 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     /// <summary>True if an exception reports what the system refused. A file over the limit of the process is out of range.</summary>
     public static bool IsOfDisk(Exception problem) => problem is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException;
 
-    /// <summary>Closes the file, without the zeros after its records.</summary>
-    public void Dispose()
-    {
-        using var file = _current?.File;
-        try
-        {
-            if (_zerosEnd > _length)
-            {
-                RandomAccess.SetLength(file!, _length);
-            }
-        }
-        catch (Exception problem) when (IsOfDisk(problem))
-        {
-            // The zeros stay, as they do after a crash.
-        }
-    }
+    /// <summary>Closes the file.</summary>
+    public void Dispose() => _current?.File.Dispose();
 
     // Writes one record, whose payload is the two spans together, with one call of the system unless it is long.
     private void Write(ReadOnlySpan<byte> start, ReadOnlySpan<byte> changes)

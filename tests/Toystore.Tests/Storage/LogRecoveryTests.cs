@@ -79,17 +79,53 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Small_synced_writes_leave_the_length_of_the_file_as_it_is_and_a_closed_log_ends_with_its_records()
+    public async Task Small_synced_writes_leave_the_length_of_the_file_as_it_is()
     {
         await WriteAsync();
         var log = Log(_temporary["store"]);
         var length = new FileInfo(log).Length;
         await WriteAsync(_store!, Writes, Durability.Fsync);
         Assert.Equal(length, new FileInfo(log).Length);
-        await _store!.DisposeAsync();
-        Assert.Equal(EndOf(log), new FileInfo(log).Length);
-        await using var store = Open(_temporary["store"]);
+        await using var store = Open(Copy("killed"));
         Assert.Equal(Writes + 1, await WholeBatches(store));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Logs_that_are_deleted_after_a_clean_stop_or_before_it_take_nothing_with_them(bool isRunning)
+    {
+        await WriteAsync();
+        await (isRunning ? default : _store!.DisposeAsync());
+        DeleteLogs(_temporary["store"]);
+        await _store!.DisposeAsync();
+        await using var store = Open(_temporary["store"]);
+        Assert.Equal(Writes, await WholeBatches(store));
+        Assert.Equal(3 * Writes, (await store.NamesAsync(default, default, 1000, Cancel))!.Count);
+    }
+
+    [Fact]
+    public async Task Logs_that_are_deleted_after_a_crash_are_damage_until_the_loss_is_accepted()
+    {
+        await WriteAsync();
+        var copy = Copy("cleaned");
+        DeleteLogs(copy);
+        var refused = Assert.Throws<StoreException>(() => Open(copy));
+        Assert.True(refused.IsDamage);
+        Assert.Contains("log cleaners", refused.Message, StringComparison.Ordinal);
+        await RocksDbStore.Open(new RocksDbStoreOptions { Directory = copy, AcceptDamagedLog = true }, TimeProvider.System).DisposeAsync();
+        await Open(copy).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_store_that_has_replayed_its_log_and_stopped_cleanly_needs_it_no_more()
+    {
+        await WriteAsync();
+        var copy = Copy("killed");
+        await Open(copy).DisposeAsync();
+        DeleteLogs(copy);
+        await using var store = Open(copy);
+        Assert.Equal(Writes, await WholeBatches(store));
     }
 
     [Fact]
@@ -365,6 +401,9 @@ public sealed class LogRecoveryTests : IAsyncDisposable
             yield return at;
         }
     }
+
+    private static void DeleteLogs(string store) =>
+        Array.ForEach(Directory.GetFiles(store, "*.log", SearchOption.AllDirectories), File.Delete);
 
     private static void Overwrite(string file, long at, byte[] bytes)
     {
