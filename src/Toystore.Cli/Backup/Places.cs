@@ -6,12 +6,15 @@ namespace Toystore.Cli.Backup;
 internal static class Places
 {
     /// <summary>The forms of an address.</summary>
-    public const string Forms = $"a directory, or {S3Place.Form}";
+    public const string Forms = $"a directory, or {S3Address.Form}";
 
     /// <summary>Returns the place with an address; null if that has none of the <see cref="Forms"/>.</summary>
     public static IBackupPlace? Of(string address) =>
-        address.StartsWith("s3://", StringComparison.Ordinal) ? S3Place.Of(address)
+        address.StartsWith("s3://", StringComparison.Ordinal) ? BucketOf(address)
         : address.StartsWith("file:///", StringComparison.Ordinal) ? new DirectoryPlace(Uri.UnescapeDataString(address[7..]))
         : address.Length == 0 || address.Contains("://", StringComparison.Ordinal) ? null
         : new DirectoryPlace(address);
+
+    private static S3Place? BucketOf(string address) =>
+        S3Address.Parse(address) is { } parsed ? new S3Place(parsed, TimeProvider.System) : null;
 }

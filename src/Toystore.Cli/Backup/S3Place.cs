@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using System.Web;
+using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -10,63 +10,20 @@ using Toystore.Node.Backup;
 namespace Toystore.Cli.Backup;
 
 /// <summary>
-/// A bucket for backups, at Amazon S3 or a server that speaks its protocol. Uses single requests without conditions or extra checksums,
-/// which all of them know. Credentials come from the SDK's usual chain, beginning with <c>AWS_ACCESS_KEY_ID</c>.
+/// A bucket for backups, at Amazon S3 or a server that speaks its protocol. Uses single requests without conditions, and no checksum but
+/// <c>Content-MD5</c>: all servers support that, and buckets with Object Lock require it.
 /// </summary>
 internal sealed class S3Place : IBackupPlace
 {
-    /// <summary>The form of an address.</summary>
-    public const string Form = "s3://BUCKET/PATH, with ?endpoint=https://HOST:PORT for another server than Amazon's, and region=REGION";
-
+    private readonly S3Address _address;
     private readonly Lazy<AmazonS3Client> _client;
-    private readonly string _bucket;
-    private readonly string _path;
-    private readonly string _address;
 
-    private S3Place(Uri address, AmazonS3Config config, AWSCredentials? credentials)
-    {
-        (_address, _bucket) = (address.GetLeftPart(UriPartial.Path).TrimEnd('/'), address.Host);
-        _path = Uri.UnescapeDataString(address.AbsolutePath).Trim('/') is { Length: > 0 } path ? $"{path}/" : "";
-        _client = new(
-            () => credentials is null ? new AmazonS3Client(config) : new AmazonS3Client(credentials, config),
-            LazyThreadSafetyMode.PublicationOnly
-        );
-    }
-
-    /// <summary>Returns the place with an address; null if that does not have the <see cref="Form"/>.</summary>
-    public static S3Place? Of(string address, AWSCredentials? credentials = null)
-    {
-        if (!Uri.TryCreate(address, UriKind.Absolute, out var uri) || uri is not { Host.Length: > 0, UserInfo: "", Port: -1 })
-        {
-            return null;
-        }
-
-        var query = HttpUtility.ParseQueryString(uri.Query);
-        var (endpoint, region) = (query["endpoint"], query["region"]);
-        if (query.AllKeys.Any(static name => name is not ("endpoint" or "region")) || (endpoint is not null && !IsHttp(endpoint)))
-        {
-            return null;
-        }
-
-        var config = new AmazonS3Config
-        {
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            Timeout = TimeSpan.FromMinutes(5),
-        };
-        if (endpoint is not null)
-        {
-            (config.ServiceURL, config.ForcePathStyle, config.AuthenticationRegion) = (endpoint, true, region ?? "us-east-1");
-        }
-        else if (region is not null)
-        {
-            config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
-        }
-
-        return new S3Place(uri, config, credentials);
-
-        static bool IsHttp(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https";
-    }
+    /// <summary>Creates the place. Credentials are not looked up before the first request.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="time">The clock for timeouts.</param>
+    /// <param name="credentials">The credentials; null for those that the address chooses.</param>
+    public S3Place(S3Address address, TimeProvider time, AWSCredentials? credentials = null) =>
+        (_address, _client) = (address, new(() => CreateClient(address, time, credentials), LazyThreadSafetyMode.PublicationOnly));
 
     /// <inheritdoc/>
     public Task PutAsync(string name, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
@@ -76,10 +33,13 @@ internal sealed class S3Place : IBackupPlace
                 var array = MemoryMarshal.TryGetArray(bytes, out var segment) && segment.Array is not null ? segment : bytes.ToArray();
                 var request = new PutObjectRequest
                 {
-                    BucketName = _bucket,
-                    Key = _path + name,
+                    BucketName = _address.Bucket,
+                    Key = _address.Prefix + name,
                     InputStream = new MemoryStream(array.Array!, array.Offset, array.Count, writable: false),
                     UseChunkEncoding = false,
+#pragma warning disable CA5351 // The protocol prescribes MD5, as a checksum.
+                    MD5Digest = Convert.ToBase64String(MD5.HashData(bytes.Span)),
+#pragma warning restore CA5351
                 };
                 return client.PutObjectAsync(request, cancellationToken);
             },
@@ -93,7 +53,7 @@ internal sealed class S3Place : IBackupPlace
             {
                 try
                 {
-                    using var response = await client.GetObjectAsync(_bucket, _path + name, cancellationToken);
+                    using var response = await client.GetObjectAsync(_address.Bucket, _address.Prefix + name, cancellationToken);
                     using var bytes = new MemoryStream();
                     await response.ResponseStream.CopyToAsync(bytes, cancellationToken);
                     return bytes.ToArray();
@@ -111,12 +71,15 @@ internal sealed class S3Place : IBackupPlace
         AskAsync<IReadOnlyList<BackupFile>>(
             async client =>
             {
-                var (files, request) = (new List<BackupFile>(), new ListObjectsV2Request { BucketName = _bucket, Prefix = _path + folder });
+                var (files, request) = (
+                    new List<BackupFile>(),
+                    new ListObjectsV2Request { BucketName = _address.Bucket, Prefix = _address.Prefix + folder }
+                );
                 await foreach (var page in client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellationToken))
                 {
                     files.AddRange(
                         (page.S3Objects ?? []).Select(file => new BackupFile(
-                            file.Key[_path.Length..],
+                            file.Key[_address.Prefix.Length..],
                             file.Size ?? 0,
                             file.LastModified ?? DateTime.UnixEpoch
                         ))
@@ -130,10 +93,45 @@ internal sealed class S3Place : IBackupPlace
 
     /// <inheritdoc/>
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        AskAsync(client => client.DeleteObjectAsync(_bucket, _path + name, cancellationToken), cancellationToken);
+        AskAsync(client => client.DeleteObjectAsync(_address.Bucket, _address.Prefix + name, cancellationToken), cancellationToken);
 
     /// <inheritdoc/>
-    public override string ToString() => _address;
+    public override string ToString() => _address.Text;
+
+    private static AmazonS3Client CreateClient(S3Address address, TimeProvider time, AWSCredentials? credentials)
+    {
+        var config = new AmazonS3Config
+        {
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+            HttpClientFactory = new S3Transport(time),
+        };
+        if (address.Endpoint is not null)
+        {
+            (config.ServiceURL, config.ForcePathStyle) = (address.Endpoint, true);
+            config.AuthenticationRegion = address.Region ?? "us-east-1";
+        }
+        else if (address.Region is not null)
+        {
+            config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
+        }
+
+        if (credentials is not null)
+        {
+            return new AmazonS3Client(credentials, config);
+        }
+
+        var source = address.ChooseCredentials(Environment.GetEnvironmentVariable);
+        if (source == S3Credentials.Profile)
+        {
+            // With a profile in its configuration, the SDK tries no other source.
+            config.Profile = new Profile(Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } name ? name : "default");
+        }
+
+        return source == S3Credentials.Environment
+            ? new AmazonS3Client(new EnvironmentVariablesAWSCredentials(), config)
+            : new AmazonS3Client(config);
+    }
 
     // Looking for credentials blocks, so it begins on the thread pool. The SDK has repeated a request before it fails.
     private async Task<T> AskAsync<T>(Func<AmazonS3Client, Task<T>> call, CancellationToken cancellationToken)
@@ -143,10 +141,13 @@ internal sealed class S3Place : IBackupPlace
         {
             return await call(_client.Value);
         }
-        catch (AmazonClientException problem)
+        catch (Exception problem) when (problem is AmazonClientException or ProcessAWSCredentialException or InvalidOperationException)
         {
+            var remedy = _address.AllowsInstanceCredentials
+                ? "and ?region= or ?endpoint= in the address"
+                : "or AWS_PROFILE. To use the role of this machine at this endpoint, add &credentials=instance to the address";
             throw new IOException(
-                $"{problem.Message.ReplaceLineEndings("\n").Split('\n')[0].TrimEnd('.', ':')}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and ?region= or ?endpoint= in the address",
+                $"{problem.Message.ReplaceLineEndings("\n").Split('\n')[0].TrimEnd('.', ':')}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, {remedy}",
                 problem
             );
         }

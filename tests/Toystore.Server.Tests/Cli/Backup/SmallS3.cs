@@ -10,7 +10,7 @@ namespace Toystore.Tests.Cli.Backup;
 
 /// <summary>
 /// A server with the bucket <c>bucket</c> and the four requests of S3 that backups use. Like some real ones, it refuses checksums and
-/// encodings in chunks. Its pages have two names.
+/// encodings in chunks, and requires <c>Content-MD5</c> as a bucket with Object Lock does. Its pages have two names.
 /// </summary>
 internal sealed class SmallS3 : IAsyncDisposable
 {
@@ -24,10 +24,13 @@ internal sealed class SmallS3 : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _app = builder.Build();
-        _app.Run(AnswerAsync);
+        _app.Run(context => Faults.TryDequeue(out var fault) ? fault(context) : AnswerAsync(context));
     }
 
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new();
+
+    /// <summary>Handlers that answer the next requests in place of the bucket, one each.</summary>
+    public ConcurrentQueue<RequestDelegate> Faults { get; } = new();
 
     public string Endpoint => _app.Urls.Single();
 
@@ -71,6 +74,14 @@ internal sealed class SmallS3 : IAsyncDisposable
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
+#pragma warning disable CA5351 // The protocol prescribes MD5.
+        if (context.Request.Headers.ContentMD5 != Convert.ToBase64String(MD5.HashData(body.ToArray())))
+#pragma warning restore CA5351
+        {
+            await RefuseAsync(context, 400, "InvalidRequest");
+            return;
+        }
+
         if (context.Request.Headers["x-amz-content-sha256"] == Convert.ToHexStringLower(SHA256.HashData(body.ToArray())))
         {
             Objects[name] = body.ToArray();
