@@ -39,7 +39,7 @@ internal static class Rehearsal
             var restored = await RestoreAsync("Restoring", isDryRun: false);
             var again = await RestoreAsync("Comparing", isDryRun: true);
 
-            // A key that is there is the same, or is a collection; one that is missing would be added.
+            // A key that is missing would be added.
             return (
                 restored,
                 [

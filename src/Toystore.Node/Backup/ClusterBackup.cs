@@ -63,40 +63,13 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     public async Task<PartPage> ReadPartAsync(PartQuery query, CancellationToken cancellationToken)
     {
         RequireReady();
-        var options = new ElementReadOptions { After = query.After, IsRaw = true };
-        if ((Key.TryCreate(query.Key, out var key) ? Router.Problem(key) ?? ElementRules.Check(options) : "That is no key.") is { } invalid)
+        var page = await PartReader.ReadAsync(commands, query);
+        if (page.Entries is [var entry])
         {
-            throw new BackupException(invalid);
+            await SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
         }
 
-        var (reply, doubt) = (await commands.RunAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
-        if (reply is Reply.Error(var problem) && problem.StartsWith("CLUSTERDOWN", StringComparison.Ordinal))
-        {
-            (reply, doubt) = (
-                await commands.RunAsync(ElementCommands.ToRead(key, options)),
-                "too few owners of a collection have answered"
-            );
-        }
-
-        if (reply is Reply.Error(var error) && !error.StartsWith("WRONGTYPE", StringComparison.Ordinal))
-        {
-            return error.StartsWith("CLUSTERDOWN", StringComparison.Ordinal)
-                ? new PartPage(null, doubt)
-                : throw new BackupException($"A collection cannot be read: {error}") { IsTransient = true };
-        }
-
-        if (ElementCommands.PageOf(reply, isRaw: true) is not { } page)
-        {
-            return new PartPage(null, doubt);
-        }
-
-        var entry = new BackupEntry(
-            key,
-            [],
-            new CollectionPart(page.Type, page.ExpiresAt, page.Elements, query.After is null, page.Next is null)
-        );
-        await SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
-        return new PartPage(page.Next, doubt) { Entries = [entry] };
+        return page;
     }
 
     /// <inheritdoc/>

@@ -63,7 +63,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
                 : null
         );
 
-    private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry)
+    // isUnchanged: the result of comparing a collection with the entry; null before that is done.
+    private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry, bool? isUnchanged = null)
     {
         var (cluster, key, slot) = (parts.Cluster.Now, entry.Key, Slot.Of(entry.Key));
         var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
@@ -74,8 +75,14 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         }
 
         var now = UnixTime.From(parts.Time.GetUtcNow());
+        if (isUnchanged is null && entry.Part is { Elements.Count: > 0 } && Presentation.HeadOf(held, now) is not null)
+        {
+            // The key is read again afterwards: the comparison takes time, and a write has to follow its read closely.
+            return await DecideAsync(batch, entry, await IsUnchangedAsync(entry));
+        }
+
         var versions = entry.Versions.SkipWhile(version => version is not { } value || HasExpired(value.ExpiresAt, now)).ToArray();
-        var (outcome, writes) = Decide(batch, entry with { Versions = versions }, entry.IsBare, held, now);
+        var (outcome, writes) = Decide(batch, entry with { Versions = versions }, entry.IsBare, isUnchanged == true, held, now);
         if (outcome == Restored.Refused)
         {
             return (
@@ -94,6 +101,11 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         return await WriteAsync(cluster, key, container, outcome, deadline);
     }
 
+    private Task<bool> IsUnchangedAsync(BackupEntry entry) =>
+        CollectionComparison.IsUnchangedAsync(entry, AsyncEnumerable.Empty<CollectionPart>(), query =>
+            PartReader.ReadAsync(commands, query)
+        );
+
     // Returns ascending readings above some others, and above all that it has returned.
     private HybridTime[] Mint(int count, params HybridTime[] lower)
     {
@@ -111,7 +123,14 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     }
 
     // Writes: true if the key's own record is to be written. For a collection that is the delete of what the key holds.
-    private (Restored Outcome, bool Writes) Decide(RestoreBatch batch, BackupEntry entry, bool deletes, Container held, UnixTime now)
+    private (Restored Outcome, bool Writes) Decide(
+        RestoreBatch batch,
+        BackupEntry entry,
+        bool deletes,
+        bool isUnchanged,
+        Container held,
+        UnixTime now
+    )
     {
         var siblings = held.Siblings.ToArray();
         var policy = parts.Cluster.Now.Topology.PolicyFor(entry.Key);
@@ -149,7 +168,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
             return deletes ? (Restored.Same, false) : (Restored.Added, entry.Part is null);
         }
 
-        var isSame = !isCollection && entry.Part is null && !deletes && AreSame(entry.Versions, held, shown, now);
+        var isSame = isCollection ? isUnchanged : entry.Part is null && !deletes && AreSame(entry.Versions, held, shown, now);
         var hasOneValue = isCollection || entry.Part is not null || policy == ConflictPolicy.LastWriteWins || held.Has(ValueKind.Counter);
         return batch.Mode switch
         {

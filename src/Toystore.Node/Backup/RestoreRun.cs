@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Toystore.Core;
@@ -24,6 +25,7 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     private long _waitingBytes;
     private long _noted;
     private bool _isPrepared;
+    private bool _mayRead = true; // false for a user who may restore but not back up
 
     /// <summary>True to write nothing, and only count.</summary>
     public bool IsDryRun { get; init; }
@@ -87,11 +89,11 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         var (first, keys, bytes) = (index * BackupRow.SlotCount, new HashSet<Key>(), Progress.Bytes);
         var row = BackupRow.Empty;
         await ReadAsync(first, BackupRow.SlotCount, async () => row = await _archive.RowAsync(backup.Rows[index], cancellationToken));
-        var reader = new RowReader(_archive, row);
+        var (reader, ahead) = (new RowReader(_archive, row), new RowReader(_archive, row));
         for (var slot = first; slot < first + BackupRow.SlotCount; slot++)
         {
-            var position = 0L;
-            foreach (var chunk in row.Slots[slot - first].Chunks.TakeWhile(_ => !state.DamagedSlots.Contains(slot)))
+            var (position, chunks) = (0L, row.Slots[slot - first].Chunks);
+            foreach (var (at, chunk) in chunks.TakeWhile(_ => !state.DamagedSlots.Contains(slot)).Index())
             {
                 var entries = new List<BackupEntry>();
                 await ReadAsync(slot, 1, async () => entries = await reader.ReadAsync(slot, chunk, cancellationToken));
@@ -100,11 +102,13 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
                     _ = state.Order.Mode == RestoreMode.Exact && keys.Add(Key.From(entry.Key.Span.ToArray()));
                     if ((slot, position).CompareTo((state.Slot, state.Entry)) >= 0 && entry.Key.Span.StartsWith(_prefix))
                     {
-                        await TakeAsync(entry, slot, position, cancellationToken);
+                        await TakeAsync(entry, slot, position, NextParts, cancellationToken);
                     }
 
                     position++;
                 }
+
+                IAsyncEnumerable<CollectionPart> NextParts() => PartsAsync(ahead, slot, chunks.Skip(at + 1), cancellationToken);
             }
         }
 
@@ -124,7 +128,32 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         }
     }
 
-    private async Task TakeAsync(BackupEntry stored, int slot, long position, CancellationToken cancellationToken)
+    // Returns the parts that continue a large collection. Each of them is a chunk of its own.
+    private static async IAsyncEnumerable<CollectionPart> PartsAsync(
+        RowReader reader,
+        int slot,
+        IEnumerable<Chunk> chunks,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        foreach (var chunk in chunks)
+        {
+            if (await reader.ReadAsync(slot, chunk, cancellationToken) is not [{ Part: { IsFirst: false } part }])
+            {
+                break;
+            }
+
+            yield return part;
+        }
+    }
+
+    private async Task TakeAsync(
+        BackupEntry stored,
+        int slot,
+        long position,
+        Func<IAsyncEnumerable<CollectionPart>> nextParts,
+        CancellationToken cancellationToken
+    )
     {
         if (Adapted(stored) is not { } entry)
         {
@@ -154,7 +183,9 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         {
             state.Decided = null;
             await FlushAsync(slot, position, cancellationToken);
-            var (outcome, problem) = (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
+            var (outcome, problem) = await IsUnchangedAsync(entry, nextParts(), cancellationToken)
+                ? (Restored.Same, null)
+                : (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
             state.Count(outcome, entry.Key, problem);
             state.Decided = outcome is Restored.Added or Restored.Replaced && !IsDryRun ? outcome : null;
             await NoteAsync(isDue: state.Decided is not null, cancellationToken);
@@ -174,6 +205,32 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
 
         state.Decided = entry.Part.IsLast ? null : state.Decided;
         await FlushAsync(slot, position + 1, cancellationToken);
+    }
+
+    // A node sees one part of a large collection at a time, so the comparison is made here.
+    private async Task<bool> IsUnchangedAsync(BackupEntry first, IAsyncEnumerable<CollectionPart> rest, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _mayRead && await CollectionComparison.IsUnchangedAsync(first, rest, query => ReadPartAsync(query, cancellationToken));
+        }
+        catch (BackupException problem) when (problem.IsDamage && SkipsDamage)
+        {
+            return false;
+        }
+    }
+
+    private async Task<PartPage> ReadPartAsync(PartQuery query, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
+        }
+        catch (BackupException refusal) when (!refusal.IsTransient)
+        {
+            _mayRead = false; // each refusal is a line in the audit log
+            throw;
+        }
     }
 
     // Null if the key cannot have its new name.

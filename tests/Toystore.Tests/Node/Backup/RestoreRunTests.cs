@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Backup;
@@ -85,6 +86,80 @@ public sealed class RestoreRunTests
             Assert.Equal([new(Restored.Kept, 2)], (await world.RestoreAsync(backup)).Counts);
             Assert.Equal([new(Restored.Replaced, 2)], (await world.RestoreAsync(backup, RestoreMode.Replace)).Counts);
             Assert.Equal(held, await world.HeldAsync());
+        });
+
+    [Theory]
+    [Slow]
+    [InlineData("Missing")]
+    [InlineData("Replace")]
+    [InlineData("Beside")]
+    public void An_unchanged_collection_of_any_type_and_size_is_the_same_in_a_dry_run_and_in_a_restore(string mode) =>
+        BackupWorld.Run(async world =>
+        {
+            foreach (var type in Enum.GetValues<CollectionType>().Except([CollectionType.Stream]))
+            {
+                await world.AddAsync($"{{slot}}small {type}", type, 3, world.Cluster.Time.GetUtcNow().AddDays(1));
+                await world.AddAsync($"{{slot}}large {type}", type, 1100);
+            }
+
+            await world.Cluster.AskAsync(0, "xadd stream 1-1 field value");
+            await world.Cluster.AskAsync(0, "xgroup create stream group 0");
+            await world.Cluster.AskAsync(0, "xclaim stream group ada 0 1-1 force justid");
+            var backup = await world.BackUpAsync();
+            var dry = await world.BeginRestoreAsync(backup, Enum.Parse<RestoreMode>(mode));
+            await new RestoreRun(world.Patient, world.Archive, backup, dry) { IsDryRun = true }.RunAsync(default);
+            Assert.Equal([new(Restored.Same, 9)], dry.Counts);
+            Assert.Equal([new(Restored.Same, 9)], (await world.RestoreAsync(backup, Enum.Parse<RestoreMode>(mode))).Counts);
+        });
+
+    [Theory]
+    [Slow]
+    [InlineData(3)]
+    [InlineData(1100)]
+    public void A_collection_with_any_one_difference_is_replaced(int count) =>
+        BackupWorld.Run(async world =>
+        {
+            (string Key, CollectionType Type, string Command)[] changes =
+            [
+                ("value", CollectionType.Hash, "hset value f2 other"),
+                ("score", CollectionType.SortedSet, $"zadd score 9999 m{count - 1}"),
+                ("longer", CollectionType.List, "rpush longer item"),
+                ("shorter", CollectionType.List, "rpop shorter"),
+                ("member", CollectionType.Set, "srem member m2"),
+                ("expiry", CollectionType.Set, "expire expiry 1000"),
+            ];
+            foreach (var (key, type, _) in changes)
+            {
+                await world.AddAsync(key, type, count);
+            }
+
+            var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+            foreach (var (_, _, command) in changes)
+            {
+                await world.Cluster.AskAsync(0, command);
+            }
+
+            Assert.Equal([new(Restored.Replaced, 6)], (await world.RestoreAsync(backup, RestoreMode.Replace)).Counts);
+            Assert.Equal(held, await world.HeldAsync());
+            Assert.Equal([new(Restored.Same, 6)], (await world.RestoreAsync(backup, RestoreMode.Replace)).Counts);
+        });
+
+    [Theory]
+    [InlineData(false, 1)] // the user may not back up, and is not asked again
+    [InlineData(true, 2)]
+    public void A_large_collection_that_cannot_be_read_is_replaced(bool isTransient, int reads) =>
+        BackupWorld.Run(async world =>
+        {
+            await world.AddAsync("one", CollectionType.Set, 1100);
+            await world.AddAsync("two", CollectionType.Set, 1100);
+            var (backup, failures) = (await world.BackUpAsync(), 0);
+            var watched = new WatchedCluster(world.Node, asked =>
+                asked is PartQuery ? throw new BackupException($"failure {++failures}") { IsTransient = isTransient } : Task.CompletedTask
+            );
+            var state = await world.BeginRestoreAsync(backup, RestoreMode.Replace);
+            await new RestoreRun(new(watched, default, world.Cluster.Time), world.Archive, backup, state).RunAsync(default);
+            Assert.Equal([new(Restored.Replaced, 2)], state.Counts);
+            Assert.Equal(reads, failures);
         });
 
     [Fact]
