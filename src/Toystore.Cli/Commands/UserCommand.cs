@@ -227,13 +227,13 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     {
         var file = new Argument<FileInfo>("FILE")
         {
-            Description = "Lines as in an aclfile of Redis, or as `redis-cli ACL LIST` prints them.",
+            Description = "Lines as in an aclfile of Redis or Valkey, or as `redis-cli ACL LIST` prints them.",
         };
         var command = new Command("import", "Add or replace the users in a file, all or none.") { file, _force };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             var path = parsed.GetValue(file)!.FullName;
-            var changes = UserFile.Read(TextFile.Decode(await File.ReadAllBytesAsync(path, cancellationToken), path), path);
+            var changes = UserFile.Read(TextFile.Read(path), path);
             if (!parsed.GetValue(_force) && UserFile.OpenUsers(changes) is { Length: > 0 } open)
             {
                 throw new UsageException(

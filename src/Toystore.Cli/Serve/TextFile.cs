@@ -11,9 +11,39 @@ internal static class TextFile
     /// <summary>The character that .NET puts in place of invalid bytes, as in arguments and environment variables.</summary>
     private const char Replacement = '\uFFFD';
 
-    /// <summary>Returns the text of a file.</summary>
-    /// <exception cref="UsageException">The file is not UTF-8; the message names the place.</exception>
-    public static string Read(string path) => Decode(File.ReadAllBytes(path), path);
+    private const int FileBytesMax = 4 << 20;
+
+    /// <summary>Returns the text of a file of up to 4 MiB. It may be in UTF-16 without a byte-order mark, too.</summary>
+    /// <exception cref="UsageException">The file is larger, compressed, or not valid text; the message names the cause.</exception>
+    public static string Read(string path)
+    {
+        using var file = File.OpenRead(path);
+        var bytes = new byte[file.CanSeek && file.Length is > 0 and < FileBytesMax ? file.Length + 1 : FileBytesMax + 1];
+        bytes = bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
+        if (FileSignature.Packing(bytes) is { } packing)
+        {
+            throw new UsageException($"{path} is a {packing} file. Unpack it first.");
+        }
+
+        if (bytes.Length > FileBytesMax)
+        {
+            throw new UsageException(
+                $"{path} has more than {FileBytesMax >> 20} MiB, which is too large for this kind of file. Check the path."
+            );
+        }
+
+        var encoding = FileSignature.WideEncoding(bytes);
+        try
+        {
+            return encoding?.GetString(bytes).TrimStart('\uFEFF') ?? Decode(bytes, path);
+        }
+        catch (DecoderFallbackException e)
+        {
+            var lenient = Encoding.GetEncoding(encoding!.CodePage);
+            var line = lenient.GetString(bytes, 0, Math.Clamp(e.Index, 0, bytes.Length)).Count('\n') + 1;
+            throw new UsageException($"{path}, line {line}: the file begins as UTF-16 or UTF-32, but is damaged here. Save it as UTF-8.");
+        }
+    }
 
     /// <summary>Returns the text of a file or of standard input from its bytes. <paramref name="name"/> appears in messages.</summary>
     /// <exception cref="UsageException">The bytes are not UTF-8; the message names the place.</exception>

@@ -57,6 +57,9 @@ internal sealed record Selector
             "resetchannels" => this with { Channels = [] },
             "allcommands" or "+@all" => this with { Commands = ["+@all", .. Roles.Select(static role => $"+%{role}")] },
             "nocommands" or "-@all" => this with { Commands = ["-@all"] },
+            "alldbs" => this,
+            "resetdbs" => WithDatabases([]),
+            ['d', 'b', '=', .. var numbers] => WithDatabases(numbers.Split(',')),
             ['~', ..] => WithKeys(rule[1..], KeyUse.Both),
             ['%', 'r', '~', ..] => WithKeys(rule[3..], KeyUse.Read),
             ['%', 'w', '~', ..] => WithKeys(rule[3..], KeyUse.Write),
@@ -73,11 +76,19 @@ internal sealed record Selector
         rule[1..].Split('|') switch
         {
             [['@', .. var category]] when Rights.Categories.Contains(category) => rule,
-            _ when Rights.Find(rule[1..]) is not null => rule,
+            _ when Rights.Find(rule[1..]) is not null || ForeignRights.Has(rule[1..]) => rule,
             [var command, ""] when rule[0] == '+' && Rights.Find(command) is not null => throw RuleException.Syntax(),
             [var command, _] when rule[0] == '+' && Rights.Find(command) is { Subcommands: [] } => rule, // only with this first argument
             _ => throw new RuleException("Unknown command or category name in ACL"),
         };
+
+    // Valkey's rules about databases. Ignoring one that excludes the only database here would give more rights than it meant to.
+    private Selector WithDatabases(string[] numbers) =>
+        !Array.TrueForAll(numbers, static number => number.Length > 0 && number.All(char.IsAsciiDigit)) ? throw RuleException.Syntax()
+        : Array.Exists(numbers, static number => number.All(static digit => digit == '0')) ? this
+        : throw new RuleException(
+            "Toystore has only database 0, which this rule excludes: remove the rule, and limit the keys by a pattern like ~db1:*"
+        );
 
     private Selector WithKeys(string pattern, KeyUse use)
     {

@@ -21,6 +21,8 @@ public sealed class RulesTests
     [InlineData("+%reader -get +@all", "off resetchannels +@all +%reader")]
     [InlineData("+%reader -@all", "off resetchannels -@all")]
     [InlineData("(~a +get) ( ~a +get ) (+set)", "off resetchannels -@all (~a resetchannels -@all +get) (resetchannels -@all +set)")]
+    [InlineData("alldbs +get (DB=0,3 +set)", "off resetchannels -@all +get (resetchannels -@all +set)")]
+    [InlineData("+@all -HEXPIRE -@array -client|capa +json.get", "off resetchannels +@all -hexpire -@array -client|capa +json.get")]
     [InlineData("on nopass ~a (+get) reset", "off resetchannels -@all")]
     public void Rules_are_shown_in_a_form_that_makes_the_same_user(string rules, string shown)
     {
@@ -34,6 +36,10 @@ public sealed class RulesTests
     [InlineData("(+get -%nobody)", "There is no role 'nobody'")]
     [InlineData("$pbkdf2-sha256$999999999$00$00", "The password hash must be")]
     [InlineData(">plain", "Syntax error")]
+    [InlineData("db=1,10", "Toystore has only database 0")]
+    [InlineData("(resetdbs +get)", "Toystore has only database 0")]
+    [InlineData("db=", "Syntax error")]
+    [InlineData("-flushal", "Unknown command")]
     [InlineData("+", "Unknown command")]
     [InlineData("+@", "Unknown command")]
     [InlineData("+%", "Unknown command")]
@@ -41,6 +47,9 @@ public sealed class RulesTests
         Assert.Contains(problem, Assert.Throws<RuleException>(() => With(rules)).Message, StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("~* +hgetex +@json +client|capa", "hget a", false)]
+    [InlineData("~* +hgetex +@json +client|capa", "client|kill a", false)]
+    [InlineData("~* +@all -hgetex -@array", "hget a", true)]
     [InlineData("+%reader ~a*", "get a", true)]
     [InlineData("+%reader ~a*", "get b", false)]
     [InlineData("+%reader ~a*", "set a", false)]
