@@ -80,6 +80,26 @@ public sealed class MovingTests : RealProcessTests
         Assert.Contains("SELECT", refused.Error, StringComparison.Ordinal); // and not the keys of database 0 in its place
     }
 
+    [Fact]
+    public async Task A_move_fails_if_the_state_of_Redis_loses_keys()
+    {
+        var starting = StartClusterAsync(new ClusterShape(1) { Durability = "os" });
+        var (port, redis) = await RedisAsync("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-lru", "--replica-read-only", "no");
+        using var other = redis;
+        var (node, address) = ((await starting)[1], $"redis://127.0.0.1:{port}");
+        using var store = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
+        for (var number = 0; number < 200; number++)
+        {
+            store.Ask("SET", $"{number}", new string('x', 20_000));
+        }
+
+        Assert.Contains("evicted", (await node.RunAsync("export", "--to", address)).Expect(1).Error, StringComparison.Ordinal);
+
+        other.Ask("REPLICAOF", "127.0.0.1", $"{FreePorts.Take(1)[0]}");
+        Assert.Contains("without a link to its master", (await node.RunAsync("import", address)).Expect(4).Error, StringComparison.Ordinal);
+        Assert.Contains("is a replica", (await node.RunAsync("export", "--to", address)).Expect(1).Error, StringComparison.Ordinal);
+    }
+
     private async Task<(int Port, RawRedis Redis)> RedisAsync(params string[] settings)
     {
         var port = FreePorts.Take(1)[0];

@@ -59,6 +59,13 @@ internal static class ExportCommand
                 throw new UsageException("Name either a directory, or with --to a Redis server or a file.");
             }
 
+            if (folder is { Exists: false } && RedisAddress.WithScheme(folder.ToString(), onlyIfSure: true) is { } meant)
+            {
+                throw new UsageException(
+                    $"To export to a Redis server, write --to {meant}. For a directory of this name, put ./ before it."
+                );
+            }
+
             using var client = new ToystoreHttpClient(shared.ClientOptions(parsed) with { Agent = "toystore-export" });
             var options = new TransferOptions
             {

@@ -14,12 +14,16 @@ internal static class ImportCommand
         var source = new Argument<string>("SOURCE")
         {
             Description =
-                $"A directory: every file below it becomes a key, the prefix and its path, with /; links are not followed. Or redis://[USER@]HOST:PORT[/DB] (rediss:// for TLS; the password in {RedisAddress.PasswordVariable}), an RDB file, a file of JSON lines, or - for standard input.",
+                $"A directory: every file below it becomes a key, the prefix and its path, with /; links are not followed. Or redis://[USER@]HOST:PORT[/DB] (rediss:// for TLS; the password in {RedisAddress.PasswordVariable}), an RDB file or a file of JSON lines (both may be in gzip), or - for standard input.",
         };
         var database = new Option<int?>("--db")
         {
             Description = "The database of Redis, or of an RDB file. [default: 0]",
             HelpName = "NUMBER",
+        };
+        var asFiles = new Option<bool>("--files")
+        {
+            Description = "Store the files of a directory as values even if they are the data of a Redis server.",
         };
         var authority = RedisConnection.AuthorityOption();
         var prefix = new Option<string?>("--prefix") { Description = "What the keys begin with." };
@@ -40,6 +44,7 @@ internal static class ImportCommand
             source,
             prefix,
             database,
+            asFiles,
             authority,
             parallel,
             retryFor,
@@ -69,12 +74,20 @@ internal static class ImportCommand
             if (address is null && from != "-" && !Path.Exists(from))
             {
                 throw new UsageException(
-                    from.Contains("://", StringComparison.Ordinal)
-                        ? "The address of a server begins with redis:// or rediss://."
-                        : $"There is no directory '{from}', and no such file."
+                    from.Contains("://", StringComparison.Ordinal) ? "The address of a server begins with redis:// or rediss://."
+                    : RedisAddress.WithScheme(from) is { } meant
+                        ? $"There is no such file or directory. To import from a Redis server, write {meant}, or rediss:// for TLS."
+                    : $"There is no directory '{from}', and no such file."
                 );
             }
 
+            if (parsed.GetValue(asFiles) && !Directory.Exists(from))
+            {
+                throw new UsageException("--files is for a directory.");
+            }
+
+            var completeBase = address is null && from != "-" && !parsed.GetValue(asFiles) ? RedisDirectory.CompleteBase(from) : null;
+            from = completeBase ?? from;
             if (number < 0 || (number is not null && (Directory.Exists(from) || (address?.Database ?? number) != number)))
             {
                 throw new UsageException("--db names one database, from 0, of an RDB file or of an address that names no other.");
@@ -82,11 +95,21 @@ internal static class ImportCommand
 
             if (Directory.Exists(from))
             {
+                if (!parsed.GetValue(asFiles) && RedisDirectory.CheckFiles(from) is { } note)
+                {
+                    await terminal.Error.WriteLineAsync(note);
+                }
+
                 options = options with { Directory = Path.GetFullPath(from) };
                 return await ImportAsync(client, options, writes, terminal, json, cancellationToken);
             }
 
             var report = new MoveReport();
+            if (address is null && completeBase is null && RedisDirectory.NoteOnLaterWrites(from) is { } later)
+            {
+                report.Remark(later);
+            }
+
             var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
             address = address is { Database: null } ? address with { Database = number } : address;
             await using var redis = address is null
@@ -98,7 +121,10 @@ internal static class ImportCommand
                 : new FileStream(from, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
             var keys = redis is not null
                 ? new RedisSource(redis, report, TimeProvider.System).ReadAsync(cancellationToken)
-                : FileSource.ReadAsync(file!, from == "-" ? "The input" : from, number ?? 0, report, cancellationToken);
+                : new FileSource(from == "-" ? "The input" : from, number ?? 0, report)
+                {
+                    IsCompleteBase = completeBase is not null,
+                }.ReadAsync(file!, cancellationToken);
             var sink = new ClusterSink(client, options, writes, retries, report);
             return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);
         });

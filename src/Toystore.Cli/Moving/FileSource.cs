@@ -1,53 +1,62 @@
 using System.Runtime.CompilerServices;
 using Toystore.Cli.Moving.Lines;
 using Toystore.Cli.Moving.Rdb;
+using Toystore.Cli.Transfer;
 
 namespace Toystore.Cli.Moving;
 
 /// <summary>Reads the keys of an RDB file or of JSON lines. It reads the file twice, so that a damaged one yields nothing.</summary>
-internal static class FileSource
+/// <param name="name">The name of the file.</param>
+/// <param name="database">The database of an RDB file to read.</param>
+/// <param name="report">The report, which gets what Toystore lacks.</param>
+internal sealed class FileSource(string name, int database, MoveReport report)
 {
-    /// <summary>
-    /// Returns the parts of all keys. The first bytes of the file say what it is. A pipe is copied to a temporary file first.
-    /// </summary>
-    /// <param name="input">The content.</param>
-    /// <param name="name">The name of the file.</param>
-    /// <param name="database">The database of an RDB file to read.</param>
-    /// <param name="report">The report, which gets what Toystore lacks.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
-    /// <exception cref="MoveStoppedException">The file is damaged, or cut short.</exception>
-    public static async IAsyncEnumerable<KeyPart> ReadAsync(
-        Stream input,
-        string name,
-        int database,
-        MoveReport report,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    private const string NothingImported = "Nothing was imported.";
+
+    /// <summary>True if the file is the base of append-only files that have no later writes. Any other base file is refused.</summary>
+    public bool IsCompleteBase { get; init; }
+
+    /// <summary>Returns the parts of all keys. The first bytes of the content say what it is.</summary>
+    /// <exception cref="MoveStoppedException">The file is of another kind, damaged, or cut short.</exception>
+    public async IAsyncEnumerable<KeyPart> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var copy = input.CanSeek ? null : Temporary();
-        await (copy is null ? Task.CompletedTask : input.CopyToAsync(copy, cancellationToken));
-        var (file, keys) = (copy ?? input, 0L);
-        var length = Math.Max(1, file.Length);
-        foreach (var part in Parts(file, name, database, new MoveReport(), "Nothing was imported."))
+        using var file = new ImportFile(input, name);
+        try
+        {
+            await file.PrepareAsync(cancellationToken);
+        }
+        catch (InvalidDataException e)
+        {
+            throw Refusal(e, NothingImported);
+        }
+
+        var (keys, length) = (0L, Math.Max(1, file.Content.Length));
+        foreach (var part in Parts(file, new MoveReport(), NothingImported))
         {
             cancellationToken.ThrowIfCancellationRequested();
             keys += part.IsFirst ? 1 : 0;
-            report.Checked = (double)file.Position / length;
+            report.Checked = (double)file.Content.Position / length;
+        }
+
+        if (file.Content.Length == 0)
+        {
+            report.Remark("The input is empty. Check that the command that wrote it has succeeded.");
         }
 
         (report.Checked, report.KeysExpected) = (null, keys);
-        foreach (var part in Parts(file, name, database, report, "It was changed during the import, and a part of it is imported."))
+        foreach (var part in Parts(file, report, "It was changed during the import, and a part of it is imported."))
         {
             yield return part;
         }
     }
 
-    private static IEnumerable<KeyPart> Parts(Stream file, string name, int database, MoveReport report, string consequence)
+    private IEnumerable<KeyPart> Parts(ImportFile file, MoveReport findings, string consequence)
     {
-        file.Position = 0;
-        var isRdb = file.ReadByte() is 'R' or 'V' || name.EndsWith(".rdb", StringComparison.OrdinalIgnoreCase);
-        file.Position = 0;
-        using var parts = (isRdb ? new RdbReader(file, database, report).Read() : new LinesReader(file).Read()).GetEnumerator();
+        file.Content.Position = 0;
+        var all = file.IsRdb
+            ? new RdbReader(file.Content, database, findings) { IsCompleteBase = IsCompleteBase }.Read()
+            : new LinesReader(file.Content, ReadLimits.PieceBytesMax).Read();
+        using var parts = all.GetEnumerator();
         while (MoveNext())
         {
             yield return parts.Current;
@@ -61,12 +70,11 @@ internal static class FileSource
             }
             catch (InvalidDataException e)
             {
-                throw new MoveStoppedException($"{name}, {e.Message} {consequence}", ExitCode.Failed);
+                throw Refusal(e, consequence);
             }
         }
     }
 
-    // Only its owner can read a file of GetTempFileName.
-    private static FileStream Temporary() =>
-        new(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
+    private MoveStoppedException Refusal(InvalidDataException problem, string consequence) =>
+        new($"{name}, {problem.Message} {consequence}", ExitCode.Failed);
 }

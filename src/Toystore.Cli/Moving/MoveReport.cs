@@ -17,6 +17,10 @@ internal sealed class MoveReport
     /// <summary>The reason for a library of functions.</summary>
     public const string Functions = "Toystore has no functions (FUNCTION LOAD). Call the code of these libraries with EVAL.";
 
+    /// <summary>The note for a stream that remembers the IDs of its producers' messages, as Redis does from 8.6 on.</summary>
+    public const string Producers =
+        "Toystore has no XADD IDMP. These streams are imported without the IDs by which Redis drops duplicates.";
+
     private const int ReasonsMax = 100;
     private const int NamesMax = 1000;
     private const int NameBytesMax = 200;
@@ -40,8 +44,14 @@ internal sealed class MoveReport
     /// <summary>The differences that the user has chosen with the destination, such as content types that Redis has no place for.</summary>
     public IReadOnlyList<Finding> Remarks => Copy(_remarks);
 
-    /// <summary>Returns the reason for a key of a type that a module of Redis has defined.</summary>
-    public static string ModuleType(string type) => $"Toystore has no type {type}, which is that of a module.";
+    /// <summary>Returns the reason for a key of a type that Toystore lacks, such as that of a module.</summary>
+    public static string UnknownType(string type) => $"Toystore has no type {type}.";
+
+    /// <summary>Returns the name of a key as a report shows it.</summary>
+    public static string Show(ReadOnlyMemory<byte> name) =>
+        Key.TryCreate(name, out var key) ? KeyArgument.Show(key, encoded: false, out _)
+        : name.IsEmpty ? "\"\""
+        : KeyPath.Encode(name.Span[..NameBytesMax]) + "...";
 
     /// <summary>Returns the reason for the keys of a database that was not chosen.</summary>
     public static string OtherDatabase(long number) =>
@@ -79,11 +89,6 @@ internal sealed class MoveReport
             return [.. findings.Select(static finding => finding with { Names = [.. finding.Names] })];
         }
     }
-
-    private static string Show(ReadOnlyMemory<byte> name) =>
-        Key.TryCreate(name, out var key) ? KeyArgument.Show(key, encoded: false, out _)
-        : name.IsEmpty ? "\"\""
-        : KeyPath.Encode(name.Span[..NameBytesMax]) + "...";
 }
 
 /// <summary>One reason in a <see cref="MoveReport"/>, how often it held, and the names of the first keys for which it did.</summary>

@@ -53,7 +53,7 @@ internal abstract class ServerSink(int keysMax, MoveReport report) : IKeySink
     }
 
     /// <inheritdoc/>
-    public async ValueTask CompleteAsync(CancellationToken cancellationToken) =>
+    public virtual async ValueTask CompleteAsync(CancellationToken cancellationToken) =>
         await Task.WhenAll(_underWay.Values).WaitAsync(cancellationToken);
 
     /// <summary>Gives up the writes that are under way. The failure that has stopped the move was thrown already.</summary>

@@ -16,7 +16,6 @@ internal static class CollectionFile
     public const string Suffix = ".toystore.jsonl";
 
     private const int Format = 1;
-    private const int LineBytesMax = 640 << 20; // one element of the largest size that a command can carry, each byte escaped
 
     private static ReadOnlySpan<byte> Mark => "{\"toystoreCollection\":"u8;
 
@@ -25,6 +24,7 @@ internal static class CollectionFile
         path.EndsWith(Suffix, StringComparison.Ordinal) && beginning.StartsWith(Mark);
 
     /// <summary>True if the file at a path is that of a collection.</summary>
+    /// <exception cref="InvalidDataException">It was, and has been saved in another encoding.</exception>
     public static bool IsAt(string path)
     {
         if (!path.EndsWith(Suffix, StringComparison.Ordinal))
@@ -33,8 +33,12 @@ internal static class CollectionFile
         }
 
         using var file = File.OpenRead(path);
-        Span<byte> beginning = stackalloc byte[Mark.Length];
-        return Is(path, beginning[..file.ReadAtLeast(beginning, beginning.Length, throwOnEndOfStream: false)]);
+        Span<byte> beginning = stackalloc byte[FileSignature.HeadBytes];
+        beginning = beginning[..file.ReadAtLeast(beginning, beginning.Length, throwOnEndOfStream: false)];
+        var text = Encoding.GetEncoding((FileSignature.WideEncoding(beginning) ?? Encoding.UTF8).CodePage).GetString(beginning);
+        return !Is(path, beginning) && Is(path, Encoding.UTF8.GetBytes(text.TrimStart('\uFEFF')))
+            ? throw new InvalidDataException("line 1: it was saved as UTF-16, or with a byte-order mark: save it as plain UTF-8")
+            : Is(path, beginning);
     }
 
     /// <summary>
@@ -111,7 +115,7 @@ internal static class CollectionFile
         var reader = PipeReader.Create(File.OpenRead(path), new StreamPipeReaderOptions(bufferSize: 1 << 16));
         try
         {
-            for (var searched = 0L; ; )
+            for (var (number, searched) = (1, 0L); ; )
             {
                 var read = await reader.ReadAsync(cancellationToken);
                 var bytes = read.Buffer;
@@ -119,7 +123,7 @@ internal static class CollectionFile
                 {
                     yield return bytes.Slice(0, end).ToArray();
                     reader.AdvanceTo(bytes.GetPosition(1, end));
-                    searched = 0;
+                    (number, searched) = (number + 1, 0);
                 }
                 else if (read.IsCompleted)
                 {
@@ -133,7 +137,11 @@ internal static class CollectionFile
                 else
                 {
                     searched =
-                        bytes.Length <= LineBytesMax ? bytes.Length : throw new InvalidDataException("a line is longer than any page");
+                        bytes.Length <= ReadLimits.PieceBytesMax
+                            ? bytes.Length
+                            : throw new InvalidDataException(
+                                $"line {number}: it has more than {ReadLimits.PieceBytesMax >> 20} MiB, the most that this process has memory for"
+                            );
                     reader.AdvanceTo(bytes.Start, bytes.End);
                 }
             }

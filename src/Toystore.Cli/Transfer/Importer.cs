@@ -10,8 +10,8 @@ namespace Toystore.Cli.Transfer;
 /// </summary>
 internal sealed class Importer(IToystore store, TransferOptions options, WriteOptions writes, Random random, TimeProvider time, Tally tally)
 {
-    /// <summary>The size limit of a file. No cluster takes a larger value; the limit of the cluster itself is lower.</summary>
-    private const long FileBytesMax = 1L << 30;
+    /// <summary>The size above which only one value is in memory at a time, however many files are imported in parallel.</summary>
+    private const int LargeFileBytes = 16 << 20;
 
     private readonly Retries _retries = new(new Backoff(options.RetryFor, random), time, tally);
 
@@ -49,6 +49,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
     public async Task RunAsync(IReadOnlyList<string> files, CancellationToken cancellationToken)
     {
         var waiting = new ConcurrentQueue<string>(files);
+        using var large = new SemaphoreSlim(1);
         await Task.WhenAll(
             Enumerable
                 .Range(0, options.Parallel)
@@ -57,7 +58,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
                     while (waiting.TryDequeue(out var file))
                     {
                         cancellationToken.ThrowIfCancellationRequested();
-                        await ImportAsync(file, cancellationToken);
+                        await ImportAsync(file, large, cancellationToken);
                     }
                 })
         );
@@ -104,7 +105,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
     }
 
-    private async Task ImportAsync(string file, CancellationToken cancellationToken)
+    private async Task ImportAsync(string file, SemaphoreSlim large, CancellationToken cancellationToken)
     {
         try
         {
@@ -112,7 +113,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             await (
                 CollectionFile.IsAt(path)
                     ? ImportCollectionAsync(file, path, cancellationToken)
-                    : ImportValueAsync(file, path, cancellationToken)
+                    : ImportValueAsync(file, path, large, cancellationToken)
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -160,7 +161,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         CancellationToken cancellationToken
     ) => CollectionFile.PagesAsync(path, options.Prefix, file, cancellationToken);
 
-    private async Task ImportValueAsync(string file, string path, CancellationToken cancellationToken)
+    private async Task ImportValueAsync(string file, string path, SemaphoreSlim large, CancellationToken cancellationToken)
     {
         if (FileNames.KeyOf(options.Prefix, file) is not { } key)
         {
@@ -168,21 +169,33 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             return;
         }
 
-        if (new FileInfo(path).Length > FileBytesMax)
+        var length = new FileInfo(path).Length;
+        if (length > ReadLimits.ValueBytesMax)
         {
-            tally.Failed(file, "it is larger than any value can be (1 GiB)");
+            tally.Failed(file, ReadLimits.ValueTooLarge);
             return;
         }
 
-        var bytes = await File.ReadAllBytesAsync(path, cancellationToken);
-        var outcome = await _retries.PutAsync(store, key, new Value(bytes), writes, cancellationToken);
-        if (outcome is WriteOutcome.Done)
+        await (length > LargeFileBytes ? large.WaitAsync(cancellationToken) : Task.CompletedTask);
+        try
         {
-            tally.Done(bytes.Length);
+            var bytes = await File.ReadAllBytesAsync(path, cancellationToken);
+            var outcome = await _retries.PutAsync(store, key, new Value(bytes), writes, cancellationToken);
+            if (outcome is WriteOutcome.Done)
+            {
+                tally.Done(bytes.Length);
+            }
+            else
+            {
+                tally.Failed(file, OutcomeSentences.Of(outcome).Sentence);
+            }
         }
-        else
+        finally
         {
-            tally.Failed(file, OutcomeSentences.Of(outcome).Sentence);
+            if (length > LargeFileBytes)
+            {
+                large.Release();
+            }
         }
     }
 }

@@ -6,9 +6,11 @@ namespace Toystore.Cli.Moving.Lines;
 /// Reads a file of JSON documents token by token, or value by value, with no more of it in memory than the value that is asked for.
 /// Members throw <see cref="JsonException"/> where the file is no JSON.
 /// </summary>
-internal sealed class JsonTokens(Stream file)
+/// <param name="file">The file.</param>
+/// <param name="valueBytesMax">The length of the longest value, or token, that is read.</param>
+internal sealed class JsonTokens(Stream file, int valueBytesMax)
 {
-    private const int ValueBytesMax = 1 << 30;
+    private const int BytesPerToken = 16; // a parsed token takes about this much memory, however short its text is
 
     private JsonReaderState _state = new(new JsonReaderOptions { AllowMultipleValues = true });
     private byte[] _buffer = new byte[1 << 16];
@@ -48,13 +50,49 @@ internal sealed class JsonTokens(Stream file)
         {
             var reader = Reader();
             JsonElement? value = null;
-            if (reader.Read() && (reader.TokenType == JsonTokenType.EndArray || JsonElement.TryParseValue(ref reader, out value)))
+            if (
+                reader.Read()
+                && (
+                    reader.TokenType == JsonTokenType.EndArray
+                    || (IsWorthParsing(reader) && JsonElement.TryParseValue(ref reader, out value))
+                )
+            )
             {
                 Consume(ref reader);
                 return value;
             }
         }
     }
+
+    // Counts the tokens of a value, unless the buffer is too small to have too many. Returns false if the value goes beyond the buffer.
+    private bool IsWorthParsing(Utf8JsonReader reader)
+    {
+        var tokensMax = valueBytesMax / BytesPerToken;
+        if (_end - _start <= tokensMax || reader.TokenType is not (JsonTokenType.StartArray or JsonTokenType.StartObject))
+        {
+            return true;
+        }
+
+        for (var (depth, tokens) = (reader.CurrentDepth, 1); reader.Read(); tokens++)
+        {
+            if (reader.CurrentDepth == depth)
+            {
+                return true;
+            }
+
+            if (tokens > tokensMax)
+            {
+                throw TooLarge($"{tokensMax} parts");
+            }
+        }
+
+        return false;
+    }
+
+    private static JsonException TooLarge(string limit) =>
+        new(
+            $"A value has more than {limit}, the most that this process has memory for. A collection may be of any size if 'key' and 'type' come before 'elements'."
+        );
 
     private Utf8JsonReader Reader() => new(_buffer.AsSpan(_start.._end), _isAtEnd, _state);
 
@@ -68,12 +106,12 @@ internal sealed class JsonTokens(Stream file)
     private void Fill()
     {
         var kept = _end - _start;
-        if (_isAtEnd || kept == ValueBytesMax)
+        if (_isAtEnd || kept >= valueBytesMax)
         {
-            throw new JsonException(_isAtEnd ? "The file is cut short." : "A value has more than 1 GiB.");
+            throw _isAtEnd ? new JsonException("The file is cut short.") : TooLarge(Sizes.Bytes(valueBytesMax));
         }
 
-        var buffer = kept < _buffer.Length ? _buffer : new byte[2 * kept];
+        var buffer = kept < _buffer.Length ? _buffer : new byte[Math.Min(2 * kept, valueBytesMax)];
         _buffer.AsSpan(_start, kept).CopyTo(buffer);
         var count = file.ReadAtLeast(buffer.AsSpan(kept), buffer.Length - kept, throwOnEndOfStream: false);
         (_buffer, _start, _end, _isAtEnd) = (buffer, 0, kept + count, count == 0);

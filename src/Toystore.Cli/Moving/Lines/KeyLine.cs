@@ -89,7 +89,9 @@ internal static class KeyLine
     {
         if (members.Except(known).FirstOrDefault() is { } unknown)
         {
-            throw new FormatException($"'{unknown}' means nothing here; there are {string.Join(", ", known)}.");
+            throw new FormatException(
+                $"'{unknown[..Math.Min(unknown.Length, 64)]}' means nothing here; there are {string.Join(", ", known)}."
+            );
         }
     }
 

@@ -6,9 +6,13 @@ namespace Toystore.Cli.Moving.Lines;
 /// Reads the lines that <see cref="LinesSink"/> writes. The elements of a collection are read one by one if its key and type stand before
 /// them, as they do in an export. Otherwise, as after <c>jq --sort-keys</c>, its line is in memory as a whole.
 /// </summary>
-internal sealed class LinesReader(Stream file)
+/// <param name="file">The file.</param>
+/// <param name="valueBytesMax">The length of the longest JSON value that is held in memory.</param>
+internal sealed class LinesReader(Stream file, int valueBytesMax)
 {
-    private readonly JsonTokens _tokens = new(file);
+    private static readonly string[] Members = ["key", "type", "values", "expiresAt", "elements", "stream", "incomplete"];
+
+    private readonly JsonTokens _tokens = new(file, valueBytesMax);
 
     /// <summary>Returns the parts of all keys.</summary>
     /// <exception cref="InvalidDataException">A line is damaged or cut short; the message has its number, and the offset.</exception>
@@ -30,8 +34,7 @@ internal sealed class LinesReader(Stream file)
             {
                 var line = (e as JsonException)?.LineNumber + 1 ?? _tokens.Line;
                 var problem = e.Message.Split(" LineNumber:")[0];
-                var advice = _tokens.Offset == 0 ? " A file to import is an RDB file, or has a line of JSON for each key." : "";
-                throw new InvalidDataException($"line {line}, after byte {_tokens.Offset}: {problem}{advice}", e);
+                throw new InvalidDataException($"line {line}, after byte {_tokens.Offset}: {problem}", e);
             }
         }
     }
@@ -52,6 +55,7 @@ internal sealed class LinesReader(Stream file)
         var (members, pager) = (new Dictionary<string, JsonElement>(), default(Pager));
         while (NextMember() is { } member)
         {
+            KeyLine.Allow([member], Members); // at once, so that a line cannot fill the memory with members
             if (members.ContainsKey(member))
             {
                 throw new FormatException($"'{member}' is there twice.");

@@ -1,7 +1,10 @@
 namespace Toystore.Cli.Moving.Rdb;
 
-/// <summary>The byte that begins a record of an RDB file: the type and encoding of a key, or, from 244 on, something else.</summary>
-internal enum RdbCode : byte
+/// <summary>
+/// The byte that begins a record of an RDB file: the type and encoding of a key, or, from 243 on, something else. Since version 12, Redis
+/// and Valkey give different meanings to new bytes. Valkey's codes are 256 higher than their bytes here.
+/// </summary>
+internal enum RdbCode
 {
     String = 0,
     List = 1,
@@ -28,6 +31,10 @@ internal enum RdbCode : byte
     EarlyExpiringHashListpack = 23,
     ExpiringHash = 24,
     ExpiringHashListpack = 25,
+    StreamWithProducers = 26,
+    StreamWithReleasedEntries = 27,
+    Array = 28,
+    KeyMetadata = 243,
     SlotSizes = 244,
     Function = 245,
     EarlyFunction = 246,
@@ -40,4 +47,6 @@ internal enum RdbCode : byte
     ExpirySeconds = 253,
     Database = 254,
     End = 255,
+    ValkeyExpiringHash = 256 + 22,
+    ValkeySlotImport = 256 + 243,
 }

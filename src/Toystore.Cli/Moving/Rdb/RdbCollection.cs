@@ -14,12 +14,19 @@ internal sealed class RdbCollection(RdbInput input, RdbCode code)
             RdbCode.Set or RdbCode.SetIntset or RdbCode.SetListpack => CollectionType.Set,
             RdbCode.SortedSet or RdbCode.SortedSetWithTexts or RdbCode.SortedSetZiplist or RdbCode.SortedSetListpack =>
                 CollectionType.SortedSet,
-            RdbCode.Stream or RdbCode.StreamWithFigures or RdbCode.StreamWithActiveTimes => CollectionType.Stream,
+            RdbCode.Stream
+            or RdbCode.StreamWithFigures
+            or RdbCode.StreamWithActiveTimes
+            or RdbCode.StreamWithProducers
+            or RdbCode.StreamWithReleasedEntries => CollectionType.Stream,
             _ => CollectionType.Hash,
         };
 
     /// <summary>True if a field of the hash has an expiry of its own. Known after the last element.</summary>
     public bool HasExpiringFields { get; private set; }
+
+    /// <summary>True if the stream remembers the IDs of its producers' messages. Known after the last element.</summary>
+    public bool HasProducers { get; private set; }
 
     /// <summary>The figures and groups of a stream. Known after the last element.</summary>
     public StreamState? Stream { get; private set; }
@@ -39,6 +46,7 @@ internal sealed class RdbCollection(RdbInput input, RdbCode code)
             RdbCode.Set => Counted(() => new CollectionElement(input.String())),
             RdbCode.Hash => Counted(Field),
             RdbCode.EarlyExpiringHash or RdbCode.ExpiringHash => Counted(ExpiringField),
+            RdbCode.ValkeyExpiringHash => Counted(ValkeyExpiringField),
             RdbCode.SortedSet or RdbCode.SortedSetWithTexts => Counted(() => new CollectionElement(input.String()) { Score = Score() }),
             RdbCode.ListOfZiplists => Counted(Packed).SelectMany(static items => items),
             RdbCode.ListOfListpacks => Counted(Node).SelectMany(static items => items),
@@ -61,6 +69,13 @@ internal sealed class RdbCollection(RdbInput input, RdbCode code)
     {
         HasExpiringFields |= input.Length() != 0;
         return Field();
+    }
+
+    private CollectionElement ValkeyExpiringField()
+    {
+        var field = Field();
+        HasExpiringFields |= input.Integer(sizeof(long)) != -1;
+        return field;
     }
 
     // As text, a score follows its length, in whose place 253 to 255 stand for NaN and the infinities.
@@ -126,5 +141,6 @@ internal sealed class RdbCollection(RdbInput input, RdbCode code)
         }
 
         Stream = RdbStreams.ReadState(input, code);
+        HasProducers = code >= RdbCode.StreamWithProducers && RdbStreams.SkipProducers(input) > 0;
     }
 }

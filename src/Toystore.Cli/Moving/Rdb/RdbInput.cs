@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Toystore.Cli.Transfer;
 
 namespace Toystore.Cli.Moving.Rdb;
 
@@ -13,9 +14,6 @@ namespace Toystore.Cli.Moving.Rdb;
 /// </summary>
 internal sealed class RdbInput(Stream file)
 {
-    /// <summary>The length of the longest string that is read, in bytes. It is the limit of Redis, unless that was raised.</summary>
-    public const int StringBytesMax = 512 << 20;
-
     private const byte Integer8 = 0xC0;
     private const byte Packed = 0xC3;
 
@@ -60,17 +58,22 @@ internal sealed class RdbInput(Stream file)
         return (long)count;
     }
 
-    /// <summary>Reads a string.</summary>
-    public byte[] String() =>
-        Offset is var start && StringUnlessHuge() is { } bytes
-            ? bytes
-            : throw Damage(
+    /// <summary>Reads a string of up to <see cref="ReadLimits.PieceBytesMax"/>.</summary>
+    public byte[] String()
+    {
+        var start = Offset;
+        return StringOfAtMost(ReadLimits.PieceBytesMax)
+            ?? throw Damage(
                 start,
-                $"A name or an element has more than {StringBytesMax >> 20} MiB: delete its key in Redis, and save again."
+                $"A name or an element has more than {ReadLimits.PieceBytesMax >> 20} MiB, the most that this process has memory for. Delete its key in Redis, and save again."
             );
+    }
 
-    /// <summary>Reads a string. Passes over one of more than <see cref="StringBytesMax"/>, and returns null.</summary>
-    public byte[]? StringUnlessHuge()
+    /// <summary>Skips a string.</summary>
+    public void SkipString() => StringOfAtMost(0);
+
+    /// <summary>Reads a string. Skips one that is longer than <paramref name="bytesMax"/>, and returns null.</summary>
+    public byte[]? StringOfAtMost(int bytesMax)
     {
         var (start, first) = (Offset, Byte());
         if (first is >= Integer8 and < Packed)
@@ -86,7 +89,7 @@ internal sealed class RdbInput(Stream file)
             throw Damage(start, "The length of a compressed string is damaged.");
         }
 
-        if (Math.Max(length, stored) > StringBytesMax)
+        if (Math.Max(length, stored) > (ulong)bytesMax)
         {
             Skip((long)stored);
             return null;
@@ -121,7 +124,7 @@ internal sealed class RdbInput(Stream file)
 
     private void Skip(long count)
     {
-        var buffer = new byte[1 << 16];
+        var buffer = new byte[Math.Min(count, 1 << 16)];
         for (var end = Offset + count; Offset < end; )
         {
             Fill(buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - Offset)));

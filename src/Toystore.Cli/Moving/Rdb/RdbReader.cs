@@ -1,37 +1,54 @@
 using System.Globalization;
 using System.Text;
+using Toystore.Cli.Transfer;
 using Toystore.Core;
 
 namespace Toystore.Cli.Moving.Rdb;
 
 /// <summary>
-/// Reads the keys of one database of an RDB file, versions 1 to 12, with one string and one page in memory at a time. All else that the
-/// file holds is read too, and counted in the report.
-/// <code>"REDIS", four digits of the version | records, each after its RdbCode | 0xFF | from version 5 on, u64 checksum</code>
+/// Reads the keys of one database of an RDB file, with one string and one page in memory at a time. All else that the file holds is read
+/// too, and counted in the report. A new version adds codes and changes none, so a later file is read unless it has an unknown code.
+/// <code>"REDIS" or "VALKEY", the version's digits | records, each after its RdbCode | 0xFF | from version 5 on, u64 checksum</code>
 /// </summary>
 internal sealed class RdbReader(Stream file, int database, MoveReport report)
 {
-    private const int VersionMax = 12;
+    private const int RedisVersionMax = 14;
+    private const int ValkeyVersionMax = 80;
+    private const int ReplicationMarkBytes = 40;
     private const int FirstWithChecksum = 5;
-    private const string ModuleLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     private const string Live = "Import from the running server instead: toystore import redis://HOST:PORT.";
 
     private readonly RdbInput _input = new(file);
+    private bool _isValkey;
+
+    /// <summary>True if the file is the base of append-only files that have no later writes. Any other base file is refused.</summary>
+    public bool IsCompleteBase { get; init; }
+
+    /// <summary>True if a file with these first bytes is an RDB file, or begins with one.</summary>
+    public static bool HasHeader(ReadOnlySpan<byte> head) => head.StartsWith("REDIS"u8) || head.StartsWith("VALKEY"u8);
 
     /// <summary>Returns the parts of all keys. The checksum is compared after the last one.</summary>
-    /// <exception cref="InvalidDataException">The file is damaged or cut short; the message has the offset.</exception>
+    /// <exception cref="InvalidDataException">The file is damaged, cut short or incomplete; the message has the offset.</exception>
     public IEnumerable<KeyPart> Read()
     {
         var version = Version();
-        var (present, expiresAt) = (0L, default(DateTimeOffset?));
-        while ((RdbCode)_input.Byte() is not RdbCode.End and var code)
+        var (present, expiresAt, hasMetadata) = (0L, default(DateTimeOffset?), false);
+        while (Code() is not RdbCode.End and var code)
         {
             switch (code)
             {
                 case var _ when !Enum.IsDefined(code):
-                    throw RdbInput.Damage(_input.Offset - 1, $"No record begins with {(byte)code}: the file is damaged.");
+                    throw Unknown((byte)code);
                 case RdbCode.OpaqueModule:
-                    throw RdbInput.Damage(_input.Offset - 1, $"Only the module that wrote this key can tell where it ends. {Live}");
+                    throw RdbInput.Damage(
+                        _input.Offset - 1,
+                        $"Only the module that wrote the key {MoveReport.Show(_input.String())} can tell where it ends. {Live}"
+                    );
+                case RdbCode.ValkeySlotImport:
+                    throw RdbInput.Damage(
+                        _input.Offset - 1,
+                        "Valkey wrote this file while it was taking over slots, so it has only some of their keys. Save again when the migration has ended."
+                    );
                 case RdbCode.Database:
                     present = long.CreateSaturating(_input.Length());
                     break;
@@ -40,7 +57,11 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
                         code == RdbCode.ExpirySeconds ? 1000 * _input.Integer(4) : _input.Integer(8)
                     ).ToDateTimeOffset();
                     break;
-                case >= RdbCode.SlotSizes:
+                case RdbCode.KeyMetadata:
+                    RdbForeign.SkipKeyMetadata(_input);
+                    hasMetadata = true;
+                    break;
+                case >= RdbCode.SlotSizes and < RdbCode.End:
                     PassOver(code);
                     break;
                 default:
@@ -49,13 +70,20 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
                     {
                         report.LeaveOut(MoveReport.OtherDatabase(present), name);
                     }
+                    else if (hasMetadata)
+                    {
+                        report.LeaveOut(
+                            "Toystore has no modules. These keys are imported without the data that modules attached to them.",
+                            name
+                        );
+                    }
 
                     foreach (var part in Parts(code, name, expiresAt, isWanted).Where(_ => isWanted))
                     {
                         yield return part;
                     }
 
-                    expiresAt = null;
+                    (expiresAt, hasMetadata) = (null, false);
                     break;
             }
         }
@@ -66,37 +94,60 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
     private int Version()
     {
         var header = _input.Bytes(9);
-        if (header.AsSpan().StartsWith("VALKEY"u8))
+        _isValkey = header.AsSpan().StartsWith("VALKEY"u8);
+        var digits = header.AsSpan(_isValkey ? "VALKEY".Length : "REDIS".Length);
+        if (!HasHeader(header) || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var version) || version == 0)
         {
-            throw RdbInput.Damage(0, $"This is Valkey's own form of an RDB file, which Toystore does not read. {Live}");
+            throw RdbInput.Damage(0, "An RDB file begins with REDIS or VALKEY, and the digits of its version.");
         }
 
-        if (
-            !header.AsSpan().StartsWith("REDIS"u8)
-            || !int.TryParse(header.AsSpan(5), NumberStyles.None, CultureInfo.InvariantCulture, out var version)
-        )
+        if (version > (_isValkey ? ValkeyVersionMax : RedisVersionMax))
         {
-            throw RdbInput.Damage(0, "An RDB file begins with REDIS and four digits. If this one is compressed, unpack it.");
+            report.Remark($"The file has version {version}, which is newer than this Toystore, but has no record that is new.");
         }
 
-        return version is >= 1 and <= VersionMax
-            ? version
-            : throw RdbInput.Damage(5, $"The file has version {version}, and Toystore reads 1 to {VersionMax}. {Live}");
+        return version;
+    }
+
+    private RdbCode Code()
+    {
+        var code = (RdbCode)_input.Byte();
+        return _isValkey && code is > RdbCode.StreamWithActiveTimes and < RdbCode.SlotSizes ? code + 256 : code;
+    }
+
+    // A record does not state its length, so an unknown one cannot be skipped. Types count up from 0, and other records down from 255.
+    private InvalidDataException Unknown(byte code)
+    {
+        var (offset, name) = (_input.Offset - 1, default(byte[]));
+        try
+        {
+            name = code < 128 ? _input.StringOfAtMost(Key.BytesMax) : null;
+        }
+        catch (InvalidDataException)
+        {
+            // The code is reported without a name.
+        }
+
+        var what = name is null
+            ? $"No record that Toystore knows begins with {code}"
+            : $"The key {MoveReport.Show(name)} has the unknown type {code}";
+        return RdbInput.Damage(offset, $"{what}: the file is damaged, or from a newer server. {Live}");
     }
 
     private IEnumerable<KeyPart> Parts(RdbCode code, byte[] name, DateTimeOffset? expiresAt, bool isWanted)
     {
         if (code == RdbCode.String)
         {
-            yield return _input.StringUnlessHuge() is { } bytes
+            yield return _input.StringOfAtMost(ReadLimits.ValueBytesMax) is { } bytes
                 ? new KeyPart.Values(name, [new Value(bytes, null, expiresAt)])
-                : new KeyPart.Broken(name, $"The value has more than {RdbInput.StringBytesMax >> 20} MiB.");
+                : new KeyPart.Broken(name, ReadLimits.ValueTooLarge);
             yield break;
         }
 
-        if (code == RdbCode.Module)
+        if (code is RdbCode.Module or RdbCode.Array)
         {
-            yield return new KeyPart.Broken(name, MoveReport.ModuleType(PassOverModule()));
+            var type = code == RdbCode.Module ? RdbForeign.SkipModule(_input) : RdbForeign.SkipArray(_input);
+            yield return new KeyPart.Broken(name, MoveReport.UnknownType(type));
             yield break;
         }
 
@@ -110,6 +161,11 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
         if (collection.HasExpiringFields && isWanted)
         {
             report.LeaveOut(MoveReport.FieldsExpire, name);
+        }
+
+        if (collection.HasProducers && isWanted)
+        {
+            report.Remark(MoveReport.Producers, name);
         }
 
         yield return pager.End(collection.Stream);
@@ -131,11 +187,11 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
             case RdbCode.ModuleState:
                 report.LeaveOut(
                     "Toystore has no modules, and these keep data beside their keys.",
-                    Encoding.ASCII.GetBytes(PassOverModule())
+                    Encoding.ASCII.GetBytes(RdbForeign.SkipModule(_input))
                 );
                 break;
             case RdbCode.Auxiliary:
-                _ = (_input.String(), _input.String());
+                CheckAuxiliary();
                 break;
             case RdbCode.Frequency:
                 _input.Byte();
@@ -154,23 +210,17 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
         }
     }
 
-    // A module's id is nine letters of its type and ten bits of a version. Each of its values follows a number that tells its form.
-    private string PassOverModule()
+    // Before 7.0 the field is aof-preamble, and the commands follow in the same file, where CheckEnd finds them.
+    private void CheckAuxiliary()
     {
-        var id = _input.Length();
-        while (_input.Length() is not 0 and var form)
+        var (offset, name, value) = (_input.Offset - 1, _input.String(), _input.String());
+        if (name.AsSpan().SequenceEqual("aof-base"u8) && value is not [(byte)'0'] && !IsCompleteBase)
         {
-            _ = form switch
-            {
-                1 or 2 => (long)_input.Length(),
-                3 => _input.Integer(sizeof(float)),
-                4 => _input.Integer(sizeof(double)),
-                5 => _input.StringUnlessHuge()?.Length ?? 0,
-                _ => throw RdbInput.Damage(_input.Offset - 1, "The data of a module are damaged."),
-            };
+            throw RdbInput.Damage(
+                offset,
+                $"This is the base of append-only files (AOF), and lacks all writes and deletes since it was written. {AppendOnlyFiles.Remedy}"
+            );
         }
-
-        return string.Concat(Enumerable.Range(0, 9).Select(index => ModuleLetters[(int)((id >> (58 - (6 * index))) & 63)]));
     }
 
     // The code of a library begins with a line like "#!lua name=carts".
@@ -196,12 +246,15 @@ internal sealed class RdbReader(Stream file, int database, MoveReport report)
             );
         }
 
-        if (_input.Left > 0)
+        // `redis-cli --rdb -` cannot remove the random hexadecimal digits with which a server marks the end of a transfer.
+        var (end, left) = (_input.Offset, _input.Left);
+        var rest = _input.Bytes((int)Math.Min(left, ReplicationMarkBytes));
+        if (left > 0 && !(left == ReplicationMarkBytes && Array.TrueForAll(rest, static digit => char.IsAsciiHexDigitLower((char)digit))))
         {
-            throw RdbInput.Damage(
-                _input.Offset,
-                $"The RDB file ends here, and {_input.Left} bytes follow. If it is an append-only file, have redis-server load it and SAVE."
-            );
+            var cause = AppendOnlyFiles.HasCommands(rest)
+                ? $"They are the commands of an append-only file (AOF). {AppendOnlyFiles.Remedy}"
+                : "Use another copy.";
+            throw RdbInput.Damage(end, $"The RDB file ends here, and {left} bytes follow. {cause}");
         }
     }
 }

@@ -66,6 +66,26 @@ internal static class RdbStreams
         return new StreamState(lastId, maxDeletedId, long.CreateSaturating(added), Many(input.Count(), () => ReadGroup(input, code)));
     }
 
+    /// <summary>Skips what follows the groups from <see cref="RdbCode.StreamWithProducers"/> on. Returns the number of producers.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged.</exception>
+    public static long SkipProducers(RdbInput input)
+    {
+        _ = (input.Length(), input.Length()); // how long, and how many, IDs of messages are kept
+        var producers = input.Count();
+        for (var left = producers; left > 0; left--)
+        {
+            input.SkipString();
+            for (var messages = input.Count(); messages > 0; messages--)
+            {
+                input.SkipString();
+                ReadId(input);
+            }
+        }
+
+        _ = (input.Length(), input.Length()); // the numbers of messages that were added, and dropped
+        return producers;
+    }
+
     /// <summary>Writes a node of 1 to <see cref="NodeEntriesMax"/> entries.</summary>
     public static void WriteNode(RdbOutput output, IReadOnlyList<CollectionElement> entries)
     {
@@ -140,7 +160,7 @@ internal static class RdbStreams
         }
     }
 
-    // The group lists its pending entries, and then each consumer names those that are its own.
+    // The group lists its pending entries, and then each consumer names those that are its own. Those that XNACK has released come last.
     private static StreamGroup ReadGroup(RdbInput input, RdbCode code)
     {
         var (start, name, lastDeliveredId) = (input.Offset, input.String(), ReadId(input));
@@ -152,23 +172,30 @@ internal static class RdbStreams
         }
 
         var consumers = Many(input.Count(), ReadConsumer);
+        if (code >= RdbCode.StreamWithReleasedEntries)
+        {
+            ReadPendingOf(consumer: default);
+        }
+
         return unowned.Count == 0 ? new StreamGroup(name, lastDeliveredId, entriesRead, consumers, pending) : throw Damage();
 
         StreamConsumer ReadConsumer()
         {
             var consumer = new StreamConsumer(input.String(), input.Integer(sizeof(long)));
-            input.Bytes(code == RdbCode.StreamWithActiveTimes ? sizeof(long) : 0);
+            input.Bytes(code >= RdbCode.StreamWithActiveTimes ? sizeof(long) : 0);
+            ReadPendingOf(consumer.Name);
+            return consumer;
+        }
+
+        void ReadPendingOf(ReadOnlyMemory<byte> consumer)
+        {
             for (var left = input.Count(); left > 0; left--)
             {
                 var id = StreamId.At(input.Bytes(StreamId.Bytes), 0);
                 pending.Add(
-                    unowned.Remove(id, out var delivery)
-                        ? new PendingEntry(id, consumer.Name, delivery.AtMs, delivery.Count)
-                        : throw Damage()
+                    unowned.Remove(id, out var delivery) ? new PendingEntry(id, consumer, delivery.AtMs, delivery.Count) : throw Damage()
                 );
             }
-
-            return consumer;
         }
 
         InvalidDataException Damage() => RdbInput.Damage(start, "The pending entries of the consumer group that begins here are damaged.");

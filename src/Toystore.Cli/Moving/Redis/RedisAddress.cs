@@ -1,9 +1,10 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Toystore.Cli.Moving.Redis;
 
 /// <summary>The address of a Redis server: <c>redis://[user:password@]host[:port][/database]</c>, or <c>rediss://</c> for TLS.</summary>
-internal sealed record RedisAddress(string Host, int Port, bool UsesTls, string? User, string? Password, int? Database)
+internal sealed partial record RedisAddress(string Host, int Port, bool UsesTls, string? User, string? Password, int? Database)
 {
     /// <summary>The environment variable with the password, for an address that has none.</summary>
     public const string PasswordVariable = "TOYSTORE_REDIS_PASSWORD";
@@ -13,6 +14,18 @@ internal sealed record RedisAddress(string Host, int Port, bool UsesTls, string?
     /// <summary>True if a text is meant as such an address.</summary>
     public static bool IsMeant(string text) =>
         text.StartsWith("redis://", StringComparison.OrdinalIgnoreCase) || text.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Returns the address, without its login, for a text like <c>HOST:PORT</c>; null for other text.</summary>
+    /// <param name="text">An argument that may be a path, too.</param>
+    /// <param name="onlyIfSure">True to return null unless the host or the port rules out a name like <c>backup-12:30</c>.</param>
+    public static string? WithScheme(string text, bool onlyIfSure = false)
+    {
+        var bare = BareAddress().Match(text);
+        var (isSure, port) = (bare.Groups["known"].Success, bare.Groups["port"].Value);
+        return (onlyIfSure ? port is "6379" or "6380" || (isSure && port.Length > 0) : isSure || port.Length > 0)
+            ? $"redis://{bare.Groups["address"].Value}"
+            : null;
+    }
 
     /// <summary>Reads an address. A user and a password are percent-decoded.</summary>
     /// <exception cref="UsageException">The text is none. The message does not repeat it, since it may have a password.</exception>
@@ -47,4 +60,9 @@ internal sealed record RedisAddress(string Host, int Port, bool UsesTls, string?
 
     /// <summary>Returns the host and the port, and never the password.</summary>
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+
+    [GeneratedRegex(
+        @"^(?:[^./].*@)?(?<address>(?:(?<known>localhost|[0-9]+(?:\.[0-9]+){3}|\[[0-9a-fA-F:]+\])|[\w.-]+)(?::(?<port>[0-9]{1,5}))?(?:/[0-9]+)?)$"
+    )]
+    private static partial Regex BareAddress();
 }

@@ -118,6 +118,11 @@ internal sealed class RedisCollection(
         var pendingMax = All(await redis.AskAsync("XINFO", "GROUPS", _key)).Max(static group => (long?)group.ToDictionary()["pending"]);
         var count = Math.Clamp(pendingMax ?? 0, 1, Pager.ElementsMax);
         var stream = (await redis.AskAsync("XINFO", "STREAM", _key, "FULL", "COUNT", count)).ToDictionary();
+        if ((long?)stream.GetValueOrDefault("pids-tracked") > 0)
+        {
+            report.Remark(MoveReport.Producers, name);
+        }
+
         var groups = new List<StreamGroup>();
         foreach (var group in All(stream["groups"]))
         {
@@ -140,7 +145,7 @@ internal sealed class RedisCollection(
         {
             var more = All(await redis.AskAsync("XPENDING", _key, groupName, pending[^1].Id.Next.ToString(), "+", Pager.ElementsMax));
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            pending.AddRange(more.Select(each => PendingOf(each, nowMs - (long)each[2])));
+            pending.AddRange(more.Select(each => PendingOf(each, (long)each[2] < 0 ? 0 : nowMs - (long)each[2]))); // -1 after XNACK
             hasMore = more.Length == Pager.ElementsMax;
         }
 

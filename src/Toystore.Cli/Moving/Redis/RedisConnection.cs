@@ -28,6 +28,9 @@ internal sealed class RedisConnection : IAsyncDisposable
     /// <summary>The servers that have the keys: the one that was named, or the masters of its cluster.</summary>
     public IReadOnlyList<IServer> Servers { get; private set; } = [];
 
+    /// <summary>True if <see cref="Servers"/> are the masters of a Redis Cluster.</summary>
+    public bool IsCluster { get; private set; }
+
     /// <summary>Creates <c>--redis-ca</c>.</summary>
     public static Option<string?> AuthorityOption() =>
         new("--redis-ca") { Description = "Behind rediss://, also believe a certificate of this authority, in PEM.", HelpName = "FILE" };
@@ -88,14 +91,17 @@ internal sealed class RedisConnection : IAsyncDisposable
 
     /// <summary>Sends a request without a key to one of <see cref="Servers"/>.</summary>
     public Task<RedisResult> AskAsync(IServer server, string command, params object[] arguments) =>
-        GuardAsync(() => server.ExecuteAsync(Database, command, arguments));
+        GuardAsync(() => server.ExecuteAsync(Database, command, arguments), server);
 
     /// <summary>Returns a section of <c>INFO</c>; null if the server refuses it.</summary>
-    public async Task<string?> InfoAsync(IServer server, string section)
+    public Task<string?> InfoAsync(IServer server, string section) => TextAsync(server, "INFO", section);
+
+    /// <summary>Returns the reply to a request for text; null if the server refuses it.</summary>
+    public async Task<string?> TextAsync(IServer server, string command, string argument)
     {
         try
         {
-            return (string?)await AskAsync(server, "INFO", section);
+            return (string?)await AskAsync(server, command, argument);
         }
         catch (RedisServerException)
         {
@@ -198,6 +204,7 @@ internal sealed class RedisConnection : IAsyncDisposable
             return [named];
         }
 
+        IsCluster = true;
         var masters = named.ClusterConfiguration?.Nodes.Where(static node => node is { IsReplica: false, Slots.Count: > 0 }).ToList();
         return masters is { Count: > 0 }
             ? [.. masters.Select(node => _connection.GetServer(node.EndPoint!))]
@@ -217,7 +224,7 @@ internal sealed class RedisConnection : IAsyncDisposable
         }
     }
 
-    private async Task<RedisResult> GuardAsync(Func<Task<RedisResult>> request)
+    private async Task<RedisResult> GuardAsync(Func<Task<RedisResult>> request, IServer? asked = null)
     {
         try
         {
@@ -232,7 +239,7 @@ internal sealed class RedisConnection : IAsyncDisposable
                     ExitCode.Failed
                 )
                 : new MoveStoppedException(
-                    $"Redis at {_address} has stopped answering ({why}). Run the command again.",
+                    $"Redis at {(asked is null ? _address.ToString() : EndPointCollection.ToString(asked.EndPoint))} has stopped answering ({why}). Run the command again.",
                     ExitCode.Unavailable
                 );
         }

@@ -12,10 +12,23 @@ internal sealed class RedisSink(RedisConnection redis, MoveReport report) : Serv
     private const int ClaimsMax = 1000; // under way at a time
 
     private readonly MoveReport _report = report;
+    private readonly ServerWatch _watch = new(redis, isSource: false, report);
+
+    // The check before the first write, which all writes wait for.
+    private Task Begun => field ??= _watch.BeginAsync();
+
+    /// <inheritdoc/>
+    public override async ValueTask CompleteAsync(CancellationToken cancellationToken)
+    {
+        await Begun;
+        await base.CompleteAsync(cancellationToken);
+        await _watch.EndAsync();
+    }
 
     /// <inheritdoc/>
     protected override async Task<string?> SendAsync(KeyPart part, CancellationToken cancellationToken)
     {
+        await Begun;
         var key = RedisConnection.KeyOf(part.Name);
         try
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using StackExchange.Redis;
+using Toystore.Cli.Transfer;
 using Toystore.Core;
 
 namespace Toystore.Cli.Moving.Redis;
@@ -19,9 +20,18 @@ internal sealed partial class RedisSource(RedisConnection redis, MoveReport repo
     private bool _hasFieldExpiry;
 
     /// <summary>Returns the parts of all keys.</summary>
-    /// <exception cref="MoveStoppedException">The server is gone, or refuses <c>SCAN</c>.</exception>
-    public IAsyncEnumerable<KeyPart> ReadAsync(CancellationToken cancellationToken) =>
-        ReadAhead.Of(NamesAsync(cancellationToken).Select(GuardedAsync), KeysAhead);
+    /// <exception cref="MoveStoppedException">The server is gone, refuses <c>SCAN</c>, or may lack keys.</exception>
+    public async IAsyncEnumerable<KeyPart> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var watch = new ServerWatch(redis, isSource: true, report);
+        await watch.BeginAsync();
+        await foreach (var part in ReadAhead.Of(NamesAsync(cancellationToken).Select(GuardedAsync), KeysAhead))
+        {
+            yield return part;
+        }
+
+        await watch.EndAsync();
+    }
 
     private async IAsyncEnumerable<byte[]> NamesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -96,13 +106,7 @@ internal sealed partial class RedisSource(RedisConnection redis, MoveReport repo
 
     private async Task NoteDatabasesAsync(IServer server)
     {
-        if (await redis.InfoAsync(server, "keyspace") is not { } keyspace)
-        {
-            report.Remark("Redis refuses INFO, so it is unknown whether other databases, or other nodes of a cluster, have keys too.");
-            return;
-        }
-
-        foreach (Match line in DatabaseLine().Matches(keyspace))
+        foreach (Match line in DatabaseLine().Matches(await redis.InfoAsync(server, "keyspace") ?? ""))
         {
             var (number, keys) = (Number(line.Groups[1]), Number(line.Groups[2]));
             if (number == redis.Database)
@@ -154,6 +158,12 @@ internal sealed partial class RedisSource(RedisConnection redis, MoveReport repo
             if ((byte[])value! is { Length: 0 or > BytesAhead }) // the range of a key that is gone is empty, too
             {
                 yield return null;
+                if (((byte[])value!).Length > 0 && (long)await redis.AskAsync("STRLEN", key) > ReadLimits.ValueBytesMax)
+                {
+                    yield return new KeyPart.Broken(name, ReadLimits.ValueTooLarge);
+                    yield break;
+                }
+
                 (value, expiry) = await WithExpiryAsync(redis.AskAsync("GET", key), key);
             }
 
@@ -169,7 +179,7 @@ internal sealed partial class RedisSource(RedisConnection redis, MoveReport repo
         }
         else if (type != "none")
         {
-            yield return new KeyPart.Broken(name, MoveReport.ModuleType(type));
+            yield return new KeyPart.Broken(name, MoveReport.UnknownType(type));
         }
     }
 

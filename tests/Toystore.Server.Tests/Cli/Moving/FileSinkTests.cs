@@ -147,7 +147,7 @@ public sealed class FileSinkTests : IDisposable
 
         static bool IsRefused(byte[] file)
         {
-            var problem = Record.Exception(() => new LinesReader(new MemoryStream(file)).Read().Count());
+            var problem = Record.Exception(() => new LinesReader(new MemoryStream(file), 1 << 20).Read().Count());
             Assert.True(problem is null or InvalidDataException, $"{problem}");
             return problem is not null;
         }

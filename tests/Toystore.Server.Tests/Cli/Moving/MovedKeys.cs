@@ -60,7 +60,7 @@ internal static class MovedKeys
     {
         var token = TestContext.Current.CancellationToken;
         return Show(
-            await FileSource.ReadAsync(new MemoryStream(file), name, database, report ?? new MoveReport(), token).ToListAsync(token)
+            await new FileSource(name, database, report ?? new MoveReport()).ReadAsync(new MemoryStream(file), token).ToListAsync(token)
         );
     }
 

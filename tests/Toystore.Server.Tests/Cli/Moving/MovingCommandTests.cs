@@ -23,6 +23,11 @@ public sealed class MovingCommandTests
     [InlineData("import valkey://:hunter2@127.0.0.1", "begins with redis://")]
     [InlineData("import redis://:hunter2@127.0.0.1:1/1 --db 2", "--db names one database")]
     [InlineData("import missing.rdb", "no such file")]
+    [InlineData("import cache.example.com:7000/2", "write redis://cache.example.com:7000/2,")]
+    [InlineData("import ada:hunter2@10.0.0.9", "write redis://10.0.0.9,")]
+    [InlineData("import [::1]:6379", "write redis://[::1]:6379,")]
+    [InlineData("import - --files", "--files is for a directory")]
+    [InlineData("export cache:6379", "--to redis://cache:6379")]
     [InlineData("export", "Name either")]
     [InlineData("export copy --to -", "Name either")]
     [InlineData("export redis://:hunter2@127.0.0.1:1", "with --to")]
@@ -35,6 +40,13 @@ public sealed class MovingCommandTests
         Assert.Contains(advice, terminal.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", terminal.Error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("backup-12:30")]
+    [InlineData("localhost")]
+    [InlineData("./cache:6379")]
+    public void An_export_takes_a_name_that_may_be_a_directory_for_one(string name) =>
+        Assert.Null(RedisAddress.WithScheme(name, onlyIfSure: true));
 
     [Fact]
     public async Task An_import_stops_when_the_cluster_is_gone()

@@ -12,6 +12,23 @@ public sealed class RdbReaderTests
     private const string Ziplist = "<14000000 0d000000 0200 00 01'a' 03 d0 70110100 ff>";
     private const string Node = $"01 <{Id}> <1e000000 0a00 0101 0001 0101 81'f'02 0001 0201 0201 dfff02 81'v'02 0401 ff>";
 
+    // SAVE of Redis 8.8.0: the arrays a and b, the vector set vs, a hash h whose field a expires, a stream i with XADD IDMP, and a stream s
+    // of whose two pending entries XNACK has released the first.
+    private const string OfRedis8 = """
+        UkVESVMwMDE0+glyZWRpcy12ZXIFOC44LjD6CnJlZGlzLWJpdHPAQPoFY3RpbWXCcbE0a/oIdXNlZC1tZW3C0AoSAPoIYW9mLWJhc2XAAP4A+wYAGwFpARAAAAGixdUd
+        TAAAAAAAAAAAHR0AAAAKAAEBAAEBAYFmAgABAgEAAQABgXYCBAH/AYEAAAGixdUdTACBAAABosXVHUwAAAABAEBkQGQBAnAxAQNpZDGBAAABosXVHUwAAQAZAWh72MMs
+        uwMAAB8fAAAABgCBYQKBYgL0e9jDLLsDAAAJgWMCgWQCAAH/HAFiAgEBAAMBeAEDAXkHAnZzgb3nLaK7HrQAAgICAQJQAQIABQFlBQI/fwIGAgECgAEAAAACAAIgAgAC
+        gT9k+S5ADxu9ABsBcwEQAAAAAAAAAAEAAAAAAAAAASgoAAAADwACAQABAQGBZgIAAQIBAAEAAYF2AgQBAgEBAQABgXYCBAH/AgIBAQEAAAIBAWcCAQICAAAAAAAAAAEA
+        AAAAAAAAAQAAAAAAAAAAAQAAAAAAAAACAAAAAAAAAAFWGtXFogEAAAEBAWNWGtXFogEAAFYa1cWiAQAAAQAAAAAAAAACAAAAAAAAAAEBAAAAAAAAAAEAAAAAAAAAAUBk
+        QGQAAAAcAWEEAAMDBWhlbGxvBAEMAAAAAAAAAAUCAAAAAAAA+D8GABlhLW11Y2gtbG9uZ2VyLXN0cmluZy1oZXJl/xVyo/3N3fUY
+        """;
+
+    // SAVE of Valkey 9.1.0, with the same hash.
+    private const string OfValkey9 = """
+        VkFMS0VZMDgw+gp2YWxrZXktdmVyBTkuMS4w+gpyZWRpcy1iaXRzwED6BWN0aW1lwnGxNGv6CHVzZWQtbWVtwqAREQD6CGFvZi1iYXNlwAD+APsBABYBaAIBYQFie9jD
+        LLsDAAABYwFk////////////b4KGTJ56x+Y=
+        """;
+
     private static readonly (string Record, string Key)[] Records =
     [
         ("00 <'k'> c0 fe", "k: -2"),
@@ -42,6 +59,11 @@ public sealed class RdbReaderTests
             $"15 <'k'> {Node} 01 0700 0700 0102 09 01 <'g'> 0700 04 01 {Id} 0800000000000000 02 01 <'c'> 0900000000000000 0a00000000000000 01 {Id}",
             "k: Stream 7-0(f=v) last 7-0 deleted 1-2 added 9 g 7-0 4 c@9 5-1:c@8x2"
         ),
+        ($"1a <'k'> {Node} 01 0700 0700 0000 01 00 4064 4064 00 00 00", "k: Stream 7-0(f=v) last 7-0 deleted 0-0 added 1 "),
+        (
+            $"1b <'k'> {Node} 01 0700 0700 0000 01 01 <'g'> 0700 01 01 {Id} 0000000000000000 02 00 01 {Id} 4064 4064 00 00 00",
+            "k: Stream 7-0(f=v) last 7-0 deleted 0-0 added 1 g 7-0 1  5-1:@0x2"
+        ),
         ("18 <'k'> 0000000000000000 01 00 <'a'> <'b'>", "k: Hash a=b"),
         ("19 <'k'> 0000000000000000 <0f000000 0300 81'a'02 81'b'02 0001 ff>", "k: Hash a=b"),
     ];
@@ -52,6 +74,8 @@ public sealed class RdbReaderTests
         ("f6 <'old'> <'LUA'> 01 <'about'> <'code'>", "old", "no functions"),
         ("f7 81 45e25238df912c03 02 02 05 <'x'> 00", "ReJSON-RL", "no modules"),
         ("07 <'json'> 81 45e25238df912c03 0101 0202 03 00000000 04 0000000000000000 05 <'x'> 00", "json", "no type ReJSON-RL"),
+        ("1c <'a'> 02 01 01 00 03 <'x'> 01 01 0c00000000000000", "a", "no type array"),
+        ("f3 01 01020304 02 07 05 <'x'> 00 00 <'tagged'> <'v'>", "tagged", "modules attached"),
         ("16 <'h'> 01 09 <'a'> <'b'>", "h", "no expiry for single fields"),
         ("19 <'h'> 0900000000000000 <0f000000 0300 81'a'02 81'b'02 0901 ff>", "h", "no expiry for single fields"),
         ("fe 03 02 <'other'> 01 <'a'> fe 00", "other", "--db 3"),
@@ -81,7 +105,7 @@ public sealed class RdbReaderTests
         foreach (var (record, name, reason) in Lacking)
         {
             var (report, store) = (new MoveReport(), new InMemoryToystore());
-            var parts = FileSource.ReadAsync(new MemoryStream(FileOf($"{record} 00 <'next'> <'v'>")), "dump", 0, report, Token);
+            var parts = new FileSource("dump", 0, report).ReadAsync(new MemoryStream(FileOf($"{record} 00 <'next'> <'v'>")), Token);
             await MoveAsync(await parts.ToListAsync(Token), ClusterSinkTests.SinkOf(store, report), report);
             var lost = Assert.Single(report.LeftOut);
             Assert.Equal((1, name), (lost.Count, Assert.Single(lost.Names)));
@@ -102,19 +126,77 @@ public sealed class RdbReaderTests
         Assert.Single(report.Remarks);
     }
 
+    [Fact]
+    public async Task A_file_of_Redis_8_is_read_and_its_new_types_are_named()
+    {
+        var report = new MoveReport();
+        Assert.Equal(
+            [
+                "a: Toystore has no type array.",
+                "b: Toystore has no type array.",
+                "h: Hash a=b c=d",
+                "i: Stream 1798615407948-0(f=v) last 1798615407948-0 deleted 0-0 added 1 ",
+                "s: Stream 1-1(f=v) 2-1(f=v) last 2-1 deleted 0-0 added 2 g 2-1 2 c@1798615407190 2-1:c@1798615407190x1 1-1:@0x1",
+                "vs: Toystore has no type vectorset.",
+            ],
+            (await ReadAsync(Convert.FromBase64String(OfRedis8), "dump.rdb", report)).Order(StringComparer.Ordinal)
+        );
+        Assert.Equal(["h"], Assert.Single(report.LeftOut).Names);
+        Assert.Equal(["i"], Assert.Single(report.Remarks).Names);
+    }
+
+    [Fact]
+    public async Task A_file_of_Valkey_9_is_read_with_its_own_form_of_a_hash()
+    {
+        var report = new MoveReport();
+        Assert.Equal(["h: Hash a=b c=d"], await ReadAsync(Convert.FromBase64String(OfValkey9), "dump", report));
+        Assert.Equal(MoveReport.FieldsExpire, Assert.Single(report.LeftOut).Reason);
+        Assert.Empty(report.Remarks);
+    }
+
     [Theory]
-    [InlineData("'REDIS0013' ff", "at byte 5: The file has version 13")]
-    [InlineData("'VALKEY080' ff", "at byte 0: This is Valkey's")]
-    [InlineData("1f8b 0000000000000000", "at byte 0: An RDB file begins")]
-    [InlineData("'REDIS0004' 00 <'k'> <'v'> 63", "at byte 14: No record begins with 99")]
+    [InlineData("REDIS0015")]
+    [InlineData("VALKEY081")]
+    public async Task A_later_version_without_new_records_is_read_with_a_note(string header)
+    {
+        var report = new MoveReport();
+        Assert.Equal(["k: v"], await ReadAsync(FileOf("00 <'k'> <'v'>", header), "dump", report));
+        Assert.Contains("newer than this Toystore", Assert.Single(report.Remarks).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_mark_that_redis_cli_leaves_after_a_file_in_a_pipe_is_ignored() =>
+        Assert.Equal(["k: v"], await ReadAsync([.. FileOf("00 <'k'> <'v'>"), .. Bytes("5d455c34f443517f7a5e0cfcb4be76a6b9b46073")], "-"));
+
+    [Fact]
+    public async Task A_value_that_no_cluster_takes_is_skipped_without_unpacking_it()
+    {
+        byte[] file =
+        [
+            .. BytesOf("'REDIS0004' 00 <'k'> c3 80 00100000 80 04000001"),
+            .. new byte[1 << 20],
+            .. BytesOf("00 <'next'> <'v'> ff"),
+        ];
+        Assert.Equal(["k: The value has more than 64 MiB, which no cluster takes.", "next: v"], await ReadAsync(file, "dump.rdb"));
+    }
+
+    [Theory]
+    [InlineData("'REDIS0015' 1d <'cart'> 00 ff", "at byte 9: The key cart has the unknown type 29")]
+    [InlineData("'VALKEY081' 17 <'cart'> 00 ff", "at byte 9: The key cart has the unknown type 23")]
+    [InlineData("'VALKEY080' f3 <'job'> 01 00 09 ff", "at byte 9: Valkey wrote this file while")]
+    [InlineData("'REDIS0010' fa <'aof-base'> c001 00 <'k'> <'v'> ff", "at byte 9: This is the base of append-only files")]
+    [InlineData("'REDISXXXX' ff", "at byte 0: An RDB file begins")]
+    [InlineData("'REDIS0004' 00 <'k'> <'v'> 63", "at byte 14: No record that Toystore knows begins with 99")]
     [InlineData("'REDIS0004' 00 <'k'> 80 7fffffff 'v' ff", "at byte 12: The file ends at byte 19")]
     [InlineData("'REDIS0004' 00 <'k'> c3 01 80 1fffffff 00 ff", "at byte 12: The length of a compressed")]
     [InlineData("'REDIS0004' 03 <'k'> 01 <'a'> fd ff", "at byte 15: A score is no number")]
     [InlineData("'REDIS0009' 00 <'k'> <'v'> ff 0100000000000000", "at byte 15: The checksum")]
-    [InlineData("'REDIS0004' 00 <'k'> <'v'> ff '*2'", "at byte 15: The RDB file ends here")]
+    [InlineData("'REDIS0004' 00 <'k'> <'v'> ff '*2'", "at byte 15: The RDB file ends here, and 2 bytes follow. They are the commands")]
     public async Task A_refusal_names_the_place_and_comes_before_the_first_key(string file, string problem)
     {
-        await using var parts = FileSource.ReadAsync(new MemoryStream(BytesOf(file)), "x.rdb", 0, new(), Token).GetAsyncEnumerator(Token);
+        await using var parts = new FileSource("x.rdb", 0, new())
+            .ReadAsync(new MemoryStream(BytesOf(file)), Token)
+            .GetAsyncEnumerator(Token);
         var refusal = await Assert.ThrowsAsync<MoveStoppedException>(async () => await parts.MoveNextAsync());
         Assert.StartsWith($"x.rdb, {problem}", refusal.Message, StringComparison.Ordinal);
         Assert.EndsWith("Nothing was imported.", refusal.Message, StringComparison.Ordinal);
@@ -166,9 +248,9 @@ public sealed class RdbReaderTests
         return problem is not null;
     }
 
-    private static byte[] FileOf(string records)
+    private static byte[] FileOf(string records, string header = "REDIS0014")
     {
-        var bytes = BytesOf($"'REDIS0012' {records} ff");
+        var bytes = BytesOf($"'{header}' {records} ff");
         return [.. bytes, .. BitConverter.GetBytes(Crc64.Add(0, bytes))];
     }
 

@@ -134,6 +134,28 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_no_cluster_takes_and_a_collection_in_UTF_16_are_named_and_not_sent()
+    {
+        await using var node = await StoreAsync();
+        await using (var large = File.Create(Path.Combine(_directory, "large")))
+        {
+            large.SetLength((64 << 20) + 1);
+        }
+
+        await File.WriteAllTextAsync(
+            Path.Combine(_directory, "set.toystore.jsonl"),
+            """{"toystoreCollection":1}""",
+            System.Text.Encoding.Unicode,
+            Token
+        );
+        var terminal = new TestTerminal();
+        Assert.Equal(ExitCode.Failed, await terminal.RunAsync("import", _directory, "--node", node.HostAndPort));
+        Assert.Contains("large: The value has more than 64 MiB", terminal.Error, StringComparison.Ordinal);
+        Assert.Contains("set.toystore.jsonl: line 1: it was saved as UTF-16", terminal.Error, StringComparison.Ordinal);
+        Assert.Empty(_values);
+    }
+
+    [Fact]
     public async Task Links_are_not_imported()
     {
         await using var node = await StoreAsync();
