@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
-using System.Text.Unicode;
 using Toystore.Cli.Serve;
 using Toystore.Client;
 using Toystore.Core;
@@ -40,12 +39,9 @@ internal sealed class KeyArgument
     /// </summary>
     public static string Show(Key key, bool encoded, out bool plain)
     {
-        plain =
-            Utf8.IsValid(key.Span)
-            && key.Span.IndexOfAnyInRange((byte)0, (byte)31) < 0
-            && !key.Span.Contains((byte)127)
-            && key.Span.IndexOf("\uFFFD"u8) < 0; // as an argument it stands for bytes that are no UTF-8
-        return encoded || !plain ? KeyPath.Encode(key.Span) : Encoding.UTF8.GetString(key.Span);
+        var text = Encoding.UTF8.GetString(key.Span);
+        plain = SafeText.InOneLine(text) == text && !text.Contains('\uFFFD', StringComparison.Ordinal); // U+FFFD stands for invalid UTF-8
+        return encoded || !plain ? KeyPath.Encode(key.Span) : text;
     }
 
     private static Key Read(ArgumentResult result, bool encoded)

@@ -3,5 +3,7 @@ using Toystore.Cli.Serve;
 
 var terminal = Terminal.OfProcess();
 return await ToystoreCommandLine.RunAsync(args, terminal, (settings, cancellationToken) =>
-    NodeHost.RunAsync(settings, terminal.Error, cancellationToken)
-);
+{
+    Console.SetOut(terminal.Output); // for the log, which quotes clients
+    return NodeHost.RunAsync(settings, terminal.Error, cancellationToken);
+});

@@ -3,17 +3,31 @@ using Toystore.Cli.Serve;
 
 namespace Toystore.Cli;
 
-/// <summary>The surroundings of a command: output, input and environment. Tests replace them.</summary>
+/// <summary>
+/// The surroundings of a command: output, input and environment. Tests replace them. All output passes through <see cref="SafeText"/>.
+/// </summary>
 internal sealed class Terminal
 {
     /// <summary>The output for results.</summary>
-    public required TextWriter Output { get; init; }
+    public required TextWriter Output
+    {
+        get;
+        init => field = SafeText.Around(value);
+    }
 
     /// <summary>The output for errors and remarks, a sentence each.</summary>
-    public required TextWriter Error { get; init; }
+    public required TextWriter Error
+    {
+        get;
+        init => field = SafeText.Around(value);
+    }
 
-    /// <summary>Opens the output for results that are bytes.</summary>
-    public required Func<Stream> OpenOutput { get; init; }
+    /// <summary>Opens the output for results that are bytes. A pipe or a file gets them unchanged, a terminal as text.</summary>
+    public required Func<Stream> OpenOutput
+    {
+        get => Shown ? () => SafeText.StreamTo(Output) : field;
+        init;
+    }
 
     /// <summary>Opens the standard input.</summary>
     public required Func<Stream> OpenInput { get; init; }
@@ -34,6 +48,13 @@ internal sealed class Terminal
     /// <summary>True if <see cref="Error"/> is a terminal: progress is shown there.</summary>
     public bool Interactive { get; init; }
 
+    /// <summary>True if <see cref="Output"/> is a terminal.</summary>
+    public bool Shown
+    {
+        get => field || Live;
+        init;
+    }
+
     /// <summary>True if <see cref="Output"/> is a terminal whose contents can be redrawn.</summary>
     public bool Live { get; init; }
 
@@ -46,10 +67,18 @@ internal sealed class Terminal
     /// <summary>
     /// The console for tables, which writes to <see cref="Output"/>. It is as wide as the terminal, or 200 columns where there is none.
     /// </summary>
-    public required IAnsiConsole Tables { get; init; }
+    public required IAnsiConsole Tables
+    {
+        get;
+        init => field = SafeText.Around(value);
+    }
 
     /// <summary>The console for progress, which writes to <see cref="Error"/>.</summary>
-    public required IAnsiConsole Progress { get; init; }
+    public required IAnsiConsole Progress
+    {
+        get;
+        init => field = SafeText.Around(value);
+    }
 
     /// <summary>Returns the terminal of this process.</summary>
     public static Terminal OfProcess()
@@ -68,6 +97,7 @@ internal sealed class Terminal
             OpenInput = Console.OpenStandardInput,
             Environment = System.Environment.GetEnvironmentVariable,
             Interactive = !Console.IsErrorRedirected,
+            Shown = !Console.IsOutputRedirected,
             Live = !Console.IsOutputRedirected && tables.Profile.Capabilities.Ansi,
             Typed = !Console.IsInputRedirected,
             ReadKey = static () => !Console.IsInputRedirected && Console.KeyAvailable ? Console.ReadKey(intercept: true).KeyChar : null,

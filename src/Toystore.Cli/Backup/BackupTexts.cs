@@ -49,9 +49,7 @@ internal static class BackupTexts
             .Select(count =>
             {
                 var examples = isDryRun || count.Key is Restored.Newer or Restored.Refused ? state.Examples[count.Key] : [];
-                var lines = examples.Select(static key =>
-                    $"\n{"", 14}{string.Concat(key.Select(static letter => char.IsControl(letter) ? '?' : letter))}"
-                );
+                var lines = examples.Select(static key => $"\n{"", 14}{SafeText.InOneLine(key)}");
                 return $"{Sizes.Count(count.Value), 11} {Outcome(count.Key, isDryRun ? "would be" : "were")}{string.Concat(lines)}";
             });
 

@@ -55,9 +55,7 @@ internal static class AuditCommand
                 CultureInfo.InvariantCulture,
                 $"{entry.Time:yyyy-MM-dd HH:mm:ss} {entry.Node} {entry.User} {entry.Address} {entry.Door} {entry.Outcome} {string.Join(' ', new[] { entry.Command, entry.Key, entry.Detail }.OfType<string>())}"
             );
-
-            // Clients choose some of these words, and a terminal would obey their control characters.
-            await terminal.Output.WriteLineAsync(string.Concat(line.Select(static letter => char.IsControl(letter) ? '?' : letter)));
+            await terminal.Output.WriteLineAsync(SafeText.InOneLine(line));
         }
 
         if (report.Incomplete.Count > 0)

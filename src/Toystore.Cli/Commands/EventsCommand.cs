@@ -71,7 +71,7 @@ internal static class EventsCommand
                 await terminal.Output.WriteLineAsync(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{said.At.UtcDateTime:yyyy-MM-dd HH:mm:ss.fff} {node, -4} {said.Level, -11} {said.Area, -10} {said.Number, 4} {said.Text}"
+                        $"{said.At.UtcDateTime:yyyy-MM-dd HH:mm:ss.fff} {node, -4} {said.Level, -11} {said.Area, -10} {said.Number, 4} {SafeText.InOneLine(said.Text)}"
                     )
                 );
             }

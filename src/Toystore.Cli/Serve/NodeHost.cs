@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
 using Toystore.Cli.Dev;
 using Toystore.Core.Placement;
@@ -52,7 +53,10 @@ internal static class NodeHost
                     ClientAuthority = settings.ClientAuthority,
                     Local = settings.Dev is { } dev ? new PlayedCluster(dev, settings.Id.ToString(), settings.Tokens) : null,
                 },
-                logging => logging.SetMinimumLevel(Enum.Parse<LogLevel>(settings.LogLevel))
+                logging =>
+                    logging
+                        .SetMinimumLevel(Enum.Parse<LogLevel>(settings.LogLevel))
+                        .AddSimpleConsole(static console => console.ColorBehavior = LoggerColorBehavior.Disabled) // SafeText would escape colours
             );
             await app.StartAsync(cancellationToken);
             new OwnId(settings.DataDirectory).Note(settings.Id);
