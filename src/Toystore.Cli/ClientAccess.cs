@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Net.Security;
-using System.Security.Cryptography;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Toystore.Cli.Serve;
 using Toystore.Client;
+using Toystore.Node.Peers;
 
 namespace Toystore.Cli;
 
@@ -27,7 +28,7 @@ internal sealed class ClientAccess(Func<string, string?> environment)
     };
     private readonly Option<string?> _certificate = new("--client-certificate")
     {
-        Description = $"Show the nodes this certificate, in PEM with its key. [{CertificateVariable}]",
+        Description = $"Show the nodes this certificate, in PEM with its chain and key. [{CertificateVariable}]",
         HelpName = "FILE",
         Recursive = true,
     };
@@ -68,31 +69,27 @@ internal sealed class ClientAccess(Func<string, string?> environment)
         var tls = new SslClientAuthenticationOptions();
         if (authority is not null)
         {
-            tls.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            tls.CertificateChainPolicy.CustomTrustStore.AddRange(Read(_authority, authority, static file =>
-                {
-                    var certificates = new X509Certificate2Collection();
-                    certificates.ImportFromPemFile(file);
-                    return certificates.Count > 0
-                        ? certificates
-                        : throw new CryptographicException(
-                            "it has no certificate in PEM. If it is one in DER: openssl x509 -inform DER -in FILE -out ca.pem"
-                        );
-                }));
+            var trusted = Read(_authority, authority, static file => TrustedAuthorities.Read(file, TimeProvider.System));
+            tls.CertificateChainPolicy = trusted.Policy();
+            tls.CertificateChainPolicy.VerificationTimeIgnored = true; // a verb may run for days, and nodes renew their certificates
+            tls.RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(trusted.Flaws(chain, errors), errors);
         }
 
         if (certificate is not null)
         {
-            using var pem = Read(_certificate, certificate, static file => X509Certificate2.CreateFromPemFile(file));
-            tls.ClientCertificates = [X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null)];
+            tls.ClientCertificateContext = Read(_certificate, certificate, static file => PemFile.ReadWithKey(file, file));
         }
 
         return tls;
     }
+
+    // Throws instead of returning false, after which .NET would only report that a callback has rejected the certificate.
+    private bool Verify(X509ChainStatusFlags flaws, SslPolicyErrors errors) =>
+        flaws != X509ChainStatusFlags.NoError
+            ? throw new AuthenticationException($"its certificate {TrustedAuthorities.Describe(flaws, _authority.Name, "serverAuth")}")
+        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            ? throw new AuthenticationException($"its certificate is for another host: {SslPolicyErrors.RemoteCertificateNameMismatch}")
+        : true;
 
     private static T Read<T>(Option<string?> option, string file, Func<string, T> read)
     {
@@ -100,9 +97,9 @@ internal sealed class ClientAccess(Func<string, string?> environment)
         {
             return read(file);
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
         {
-            throw new UsageException($"{option.Name} {file}: {problem.Message}");
+            throw new UsageException($"{option.Name}: {problem.Message}");
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Toystore.Sockets;
 
@@ -82,6 +83,7 @@ internal sealed class NodeSender : IDisposable
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var refusals = new List<string>();
         string? lost = null;
+        string? remedy = null;
         foreach (var uri in _turns.Next(owners ?? [], inTurn: repeatable))
         {
             try
@@ -125,15 +127,27 @@ internal sealed class NodeSender : IDisposable
                 _turns.Avoid(uri);
                 refusals.Add($"{uri} (no TLS handshake within {HandshakeMax.TotalSeconds:0} s)");
             }
+            catch (HttpRequestException e) when (IsRedisError(e))
+            {
+                _turns.Avoid(uri);
+                refusals.Add($"{uri} (it speaks the Redis protocol)");
+                remedy = "Use the node's HTTP port, 8101 by default.";
+            }
             catch (HttpRequestException e) when (NeverConnected(e))
             {
                 _turns.Avoid(uri);
                 refusals.Add($"{uri} ({e.GetBaseException().Message})");
+                remedy ??= TlsRemedy(e);
             }
             catch (Exception e) when (e is HttpRequestException or IOException or SocketException) // a SocketException if a node is killed just as it accepts the connection
             {
                 _turns.Avoid(uri);
                 lost = $"The connection to {uri} broke before the answer was complete ({e.GetBaseException().Message}).";
+                if (e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse })
+                {
+                    lost += " If that happens every time, check that this is the node's HTTP port, and whether it needs https://.";
+                }
+
                 if (!repeatable)
                 {
                     return new Sent.Lost(lost);
@@ -144,7 +158,7 @@ internal sealed class NodeSender : IDisposable
         return lost is not null
             ? new Sent.Lost(lost)
             : new Sent.Nowhere(
-                $"No node takes a connection: {string.Join(", ", refusals)}. Check that the cluster runs and that the addresses are those of its HTTP door."
+                $"No node takes a connection: {string.Join(", ", refusals)}. {remedy ?? "Check that the cluster runs and that these are its HTTP addresses."}"
             );
     }
 
@@ -156,6 +170,25 @@ internal sealed class NodeSender : IDisposable
             is HttpRequestError.ConnectionError
                 or HttpRequestError.NameResolutionError
                 or HttpRequestError.SecureConnectionError;
+
+    // A Redis server answers the request line with an error, and hangs up at the Host header: it has run nothing.
+    private static bool IsRedisError(HttpRequestException e) =>
+        e.HttpRequestError == HttpRequestError.InvalidResponse
+        && (e.Message.Contains("'-ERR ", StringComparison.Ordinal) || e.Message.Contains("'-NOAUTH ", StringComparison.Ordinal));
+
+    // .NET gives the cause only in its message, by the names of these constants.
+    private static string? TlsRemedy(HttpRequestException e)
+    {
+        var cause = e.GetBaseException().Message;
+        return e.HttpRequestError != HttpRequestError.SecureConnectionError ? null
+            : Names(nameof(X509ChainStatusFlags.UntrustedRoot)) || Names(nameof(X509ChainStatusFlags.PartialChain))
+                ? "Trust the authority that issued the node's certificate: --ca FILE for toystore, ToystoreHttpOptions.Tls in .NET."
+            : Names(nameof(SslPolicyErrors.RemoteCertificateNameMismatch)) ? "Use a host name or address that the node's certificate lists."
+            : Names("certificate") ? "Check the node's certificate."
+            : "If the node does not use TLS, use http:// instead of https://.";
+
+        bool Names(string word) => cause.Contains(word, StringComparison.Ordinal);
+    }
 
     private AuthenticationHeaderValue Basic(string? secret) =>
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_options.User}:{secret}")));

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -60,7 +61,7 @@ internal static class Doors
 
     /// <summary>
     /// Makes a web server listen for HTTP, unless <paramref name="http"/> is null, and for Redis clients, if the options have an address
-    /// for them.
+    /// for them. The HTTP pipeline must begin with <see cref="Guard"/>.
     /// </summary>
     /// <exception cref="SettingsException">The certificate cannot be used, or those of clients would count as members'.</exception>
     public static void Open(
@@ -84,14 +85,25 @@ internal static class Doors
         if (doors.Redis is { } redis)
         {
             server.ListenForRedis(redis, RespDoorOptions.Of(node) with { Rooms = rooms, Access = access }, listen =>
-                Around(listen, connections.CountRedis)
-            );
+            {
+                Around(listen, connections.CountRedis);
+                listen.UseRedisTlsRefusals();
+            });
         }
 
         void Around(ListenOptions listen, Action<ListenOptions> count)
         {
             count(listen);
             certificate?.Protect(listen);
+        }
+    }
+
+    /// <summary>Begins an HTTP pipeline with the step that turns away connections without proper TLS, if the options require TLS.</summary>
+    public static void Guard(this ToystoreServerOptions doors, IApplicationBuilder app)
+    {
+        if (doors.Certificate is not null)
+        {
+            app.UseTlsRefusals();
         }
     }
 
@@ -110,7 +122,7 @@ internal static class Doors
         if (
             node is { PeerNames: PeerNamesKind.Any, PeerAuthority: { Length: > 0 } peers }
             && doors.ClientAuthority is { } clients
-            && KeysIn(peers).Intersect(KeysIn(clients)).Any()
+            && Covers(peers, clients)
         )
         {
             throw new SettingsException(
@@ -121,31 +133,27 @@ internal static class Doors
             );
         }
 
-        // Keys are compared, since an authority may have several certificates. The node itself refuses a file that it cannot read.
-        static List<string> KeysIn(string path)
+        // The node itself refuses a file that it cannot read.
+        static bool Covers(string peers, string clients)
         {
             try
             {
-                return [.. WatchedCertificate.ReadAuthorities(path).Select(static authority => authority.GetPublicKeyString())];
+                return TrustedAuthorities.Read(peers, TimeProvider.System).Covers(TrustedAuthorities.Read(clients, TimeProvider.System));
             }
             catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
             {
-                return [];
+                return false;
             }
         }
     }
 
-    private static WatchedCertificate Certificate(string file, ToystoreServerOptions doors, IServiceProvider services)
+    private static DoorCertificate Certificate(string file, ToystoreServerOptions doors, IServiceProvider services)
     {
         try
         {
-            return new WatchedCertificate(
-                file,
-                doors.CertificateKey,
-                doors.ClientAuthority,
-                TimeProvider.System,
-                services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>()
-            );
+            var (time, logger) = (TimeProvider.System, services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>());
+            var watched = new WatchedCertificate(file, doors.CertificateKey, doors.ClientAuthority, time, logger);
+            return new DoorCertificate(watched, doors.Names.ClientAuthority, time, logger);
         }
         catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))
         {

@@ -78,7 +78,10 @@ internal sealed class MemberServer(
         try
         {
             await _kestrel.StartAsync(
-                new Pipeline(http is null ? static _ => Task.CompletedTask : Pages(doors.ForHttp(node.Value, rooms, admission)), services),
+                new Pipeline(
+                    http is null ? static _ => Task.CompletedTask : Pages(doors, doors.ForHttp(node.Value, rooms, admission)),
+                    services
+                ),
                 cancellationToken
             );
         }
@@ -130,9 +133,10 @@ internal sealed class MemberServer(
             );
     }
 
-    private RequestDelegate Pages(HttpDoorOptions options)
+    private RequestDelegate Pages(ToystoreServerOptions doors, HttpDoorOptions options)
     {
         var pages = new ApplicationBuilder(services);
+        doors.Guard(pages);
         pages.UseToystoreConsole(options);
         pages.UseToystoreHttp(options);
         return pages.Build();

@@ -95,6 +95,7 @@ public static class ToystoreServer
             options.Loops
         ));
         var app = builder.Build();
+        doors.Guard(app);
         app.UseToystoreConsole(app.Services.GetRequiredService<HttpDoorOptions>(), isLazy: true);
         app.UseToystoreHttp();
         return app;

@@ -86,14 +86,14 @@ internal sealed class TlsWire : PeerWire
     /// <exception cref="IOException">The connection has ended.</exception>
     public async Task ConnectAsync(CancellationToken cancellationToken)
     {
-        var (own, trust) = _tls.Certificate.Current();
+        var (own, trusted) = _tls.Certificate.Current();
         await _stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = "",
                 ClientCertificateContext = own,
-                CertificateChainPolicy = trust,
-                RemoteCertificateValidationCallback = NoteDistrust,
+                CertificateChainPolicy = trusted!.Policy(),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteDistrust(shown, trusted.Flaws(chain, errors)),
                 AllowTlsResume = false,
                 AllowRenegotiation = false,
             },
@@ -105,14 +105,14 @@ internal sealed class TlsWire : PeerWire
     /// <summary>Shakes hands as the side that has accepted. Throws as <see cref="ConnectAsync"/> does.</summary>
     public async Task AcceptAsync(CancellationToken cancellationToken)
     {
-        var (own, trust) = _tls.Certificate.Current();
+        var (own, trusted) = _tls.Certificate.Current();
         await _stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = own,
                 ClientCertificateRequired = true,
-                CertificateChainPolicy = trust,
-                RemoteCertificateValidationCallback = NoteDistrust,
+                CertificateChainPolicy = trusted!.Policy(),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteDistrust(shown, trusted.Flaws(chain, errors)),
                 AllowTlsResume = false,
                 AllowRenegotiation = false,
             },
@@ -143,18 +143,12 @@ internal sealed class TlsWire : PeerWire
     }
 
     // The name of the host does not count: a node is known by its id.
-    private bool NoteDistrust(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+    private bool NoteDistrust(X509Certificate? shown, X509ChainStatusFlags flaws)
     {
-        var flaws = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
         _distrust =
             shown is null ? "is missing"
-            : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
-            : flaws switch
-            {
-                X509ChainStatusFlags.NotTimeValid => "has run out, or is not valid yet: renew it and its authority, or set the clocks",
-                X509ChainStatusFlags.NotValidForUsage => "is not for both servers and clients: it needs serverAuth and clientAuth",
-                _ => $"is not of an authority that the other node has in --peer-ca ({flaws})",
-            };
+            : flaws == X509ChainStatusFlags.NoError ? null
+            : TrustedAuthorities.Describe(flaws, "the other node's --peer-ca", "serverAuth and clientAuth");
         return true;
     }
 

@@ -55,14 +55,19 @@ internal sealed class Problem(string name, int status, string title, string deta
         "unauthorized",
         401,
         "Nobody knows who asks",
-        "Send a user's name and secret ('Authorization: Bearer NAME:SECRET', or Basic), or a token of the node ('Authorization: Bearer TOKEN'); for toystore, put them into TOYSTORE_USER and TOYSTORE_SECRET, or into TOYSTORE_TOKEN. A certificate that the node trusts does as well."
+        "Send a user's name and secret ('Authorization: Bearer NAME:SECRET', or Basic), or a token of the node ('Authorization: Bearer TOKEN'); for toystore, put them into TOYSTORE_USER and TOYSTORE_SECRET, or into TOYSTORE_TOKEN; in .NET, set User and Secret, or Token, in ToystoreHttpOptions or the connection string. A certificate that the node trusts does as well."
     );
 
     public static readonly Problem WrongSecret = new(
         "unauthorized",
         401,
         "The log-in is refused",
-        "The name and secret, or the token, are refused: they are wrong, or the user is switched off or removed. For toystore, check TOYSTORE_USER and TOYSTORE_SECRET, or else TOYSTORE_TOKEN."
+        "The name and secret, or the token, are refused: they are wrong, or the user is switched off or removed. For toystore, check TOYSTORE_USER and TOYSTORE_SECRET, or else TOYSTORE_TOKEN; in .NET, check that both User and Secret are set, or else Token."
+    );
+
+    public static readonly Problem NeedsTls = BadRequest(
+        400,
+        "This node requires TLS: put https:// before its address, as in toystore --node https://HOST:PORT."
     );
 
     public static readonly Problem WrongHost = new(
@@ -118,6 +123,8 @@ internal sealed class Problem(string name, int status, string title, string deta
     public bool ClosesConnection { get; private init; }
 
     public static Problem Invalid(string detail) => new("invalid", 400, "The request makes no sense", detail);
+
+    public static Problem RefusedCertificate(string detail) => new("unauthorized", 401, "The certificate is refused", detail);
 
     public static Problem NotAllowed(string detail) => new("not-allowed", 403, "The user lacks a right", detail);
 

@@ -34,7 +34,7 @@ public sealed class ClientAccessTests : IDisposable
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Usage, await terminal.RunAsync("status", "--ca", _file, "--node", BrokenNode.Nobody().Authority));
         Assert.StartsWith(
-            $"--ca {_file}: it has no certificate in PEM. If it is one in DER: openssl x509",
+            $"--ca: {_file} has no certificate in PEM. To convert one from DER: openssl x509",
             terminal.Error,
             StringComparison.Ordinal
         );
@@ -42,7 +42,7 @@ public sealed class ClientAccessTests : IDisposable
             ExitCode.Usage,
             await terminal.RunAsync("status", "--client-certificate", _file, "--node", BrokenNode.Nobody().Authority)
         );
-        Assert.Contains($"\n--client-certificate {_file}: ", terminal.Error, StringComparison.Ordinal);
+        Assert.Contains($"\n--client-certificate: {_file} has no", terminal.Error, StringComparison.Ordinal);
     }
 
     [Theory]

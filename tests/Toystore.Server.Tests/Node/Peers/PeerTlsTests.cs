@@ -28,7 +28,6 @@ public sealed class PeerTlsTests : IDisposable
     private readonly TemporaryDirectory _files = new();
     private readonly ManualTime _time = new();
     private readonly FakeLogger _filesLog = new();
-    private int _changes;
 
     public PeerTlsTests()
     {
@@ -77,8 +76,8 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("theirs/n1", "ours/n2", "n2 refuses: The certificate of n1 is not of an authority")]
-    [InlineData("ours/n1", "theirs/n2", "The certificate of n2 is not of an authority")]
+    [InlineData("theirs/n1", "ours/n2", "n2 refuses: The certificate of n1 was not issued by an authority")]
+    [InlineData("ours/n1", "theirs/n2", "The certificate of n2 was not issued by an authority")]
     [InlineData("ours/n3", "ours/n2", "n2 refuses: The certificate of n1 does not name n1")]
     [InlineData("ours/n1", "ours/n3", "The certificate of n2 does not name n2")]
     public async Task Each_side_shows_a_certificate_of_the_authority_with_its_own_name(string asker, string answerer, string problem)
@@ -99,7 +98,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Where_names_do_not_count_the_authority_still_does()
     {
         await using var nodes = await StartAsync(Tls("theirs/n1"), Tls("ours/n2")! with { ChecksNames = false });
-        await RefusedAsync(nodes, "The certificate of n1 is not of an authority");
+        await RefusedAsync(nodes, "The certificate of n1 was not issued by an authority");
     }
 
     [Theory]
@@ -131,7 +130,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         Issue("server", new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false));
         await using var nodes = await StartAsync(Tls("ours/server"), Tls("ours/n2")! with { ChecksNames = false });
-        await RefusedAsync(nodes, "is not for both servers and clients");
+        await RefusedAsync(nodes, "needs the extended key usage serverAuth and clientAuth");
     }
 
     [Fact]
@@ -140,7 +139,19 @@ public sealed class PeerTlsTests : IDisposable
         var answerer = Tls("ours/n2");
         Folder("ours", _time.GetUtcNow().AddYears(-1).AddSeconds(-1)).Renew();
         await using var nodes = await StartAsync(Tls("ours/n1"), answerer);
-        await RefusedAsync(nodes, "The certificate of n1 has run out");
+        await RefusedAsync(nodes, "The certificate of n1 has expired");
+    }
+
+    [Fact]
+    public async Task Nodes_can_trust_an_intermediate_authority()
+    {
+        _time.Skip(DateTimeOffset.UtcNow - _time.GetUtcNow());
+        using var root = new Authority(_files.Root);
+        using var intermediate = root.Intermediate("nodes", _time.GetUtcNow() + Day);
+        var own = intermediate.Issue("node", _time.GetUtcNow() + Day);
+        var tls = new PeerTls(new WatchedCertificate(own, null, intermediate.CertificateFile, _time, _filesLog)) { ChecksNames = false };
+        await using var nodes = await StartAsync(tls, tls);
+        Assert.Equal(Neighbours.DigestOf('a'), await nodes.AskAsync(new PeerRequest.ReadDigest(Key.From("a"))));
     }
 
     [Fact]
@@ -148,7 +159,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using var nodes = await StartAsync(null, Tls("ours/n2", Accept));
         await using var stream = new SslStream(await nodes.ConnectAsync());
-        var trust = Tls("ours/n1")!.Certificate.Current().Trust;
+        var trust = Tls("ours/n1")!.Certificate.Current().Trusted!.Policy();
         await stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions { TargetHost = "n2", CertificateChainPolicy = trust },
             Cancel
@@ -184,7 +195,9 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using var nodes = await StartAsync(Tls("theirs/n1", Prefer), Tls("ours/n2", Prefer));
         await AnsweredAsync(nodes);
-        await UntilAsync(() => Count(nodes.AskerLog, "in the clear, since TLS failed: n2 refuses: The certificate of n1 is not of") == 1);
+        await UntilAsync(() =>
+            Count(nodes.AskerLog, "in the clear, since TLS failed: n2 refuses: The certificate of n1 was not issued") == 1
+        );
 
         Replace("theirs/n1.pem", "ours/n1.pem");
         Replace("theirs/n1.key", "ours/n1.key");
@@ -198,7 +211,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Prefer_names_both_reasons_where_neither_way_is_open()
     {
         await using var nodes = await StartAsync(Tls("theirs/n1", Prefer), Tls("ours/n2"));
-        await RefusedAsync(nodes, "The certificate of n1 is not of an authority");
+        await RefusedAsync(nodes, "The certificate of n1 was not issued by an authority");
         await RefusedAsync(nodes, "Without TLS: n2 refuses: TLS is required");
     }
 
@@ -273,12 +286,12 @@ public sealed class PeerTlsTests : IDisposable
 
         Replace("trusted.pem", "theirs/ca.pem");
         await PassAsync(Day);
-        await UntilAsync(() => Count(nodes.AskerLog, "there is no new one: n2 refuses: The certificate of n1 is not of") == 1);
+        await UntilAsync(() => Count(nodes.AskerLog, "there is no new one: n2 refuses: The certificate of n1 was not issued") == 1);
         await AnsweredAsync(nodes);
 
         _time.Advance(Hour);
         await UntilAsync(() => Count(nodes.Log, "is gone") == 1 && Count(nodes.AskerLog, "Lost") == 1);
-        await RefusedAsync(nodes, "The certificate of n1 is not of an authority");
+        await RefusedAsync(nodes, "The certificate of n1 was not issued by an authority");
     }
 
     [Fact]
@@ -286,12 +299,12 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using var nodes = await StartAsync(null, Tls("ours/n2"));
         await using var stream = new SslStream(await nodes.ConnectAsync());
-        var (own, trust) = Tls("ours/n1")!.Certificate.Current();
+        var (own, trusted) = Tls("ours/n1")!.Certificate.Current();
         await stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = "n2",
-                CertificateChainPolicy = trust,
+                CertificateChainPolicy = trusted!.Policy(),
                 ClientCertificateContext = own,
             },
             Cancel
@@ -403,11 +416,7 @@ public sealed class PeerTlsTests : IDisposable
     private CertificateFolder Folder(string name, DateTimeOffset now) => new(_files[name], now);
 
     // The file gets another time, however coarse the clock of its file system is.
-    private void Replace(string file, string with)
-    {
-        File.WriteAllText(_files[file], File.ReadAllText(_files[with]));
-        File.SetLastWriteTimeUtc(_files[file], DateTime.UtcNow.AddDays(++_changes));
-    }
+    private void Replace(string file, string with) => File.WriteAllText(_files[file], File.ReadAllText(_files[with]));
 
     // A certificate of our authority with the subject n1, and this extension alone.
     private string Issue(string name, X509Extension extension)

@@ -16,6 +16,8 @@ namespace Toystore.Tests.Server.Access;
 /// <summary>Which clients get through the handshake of a door, and whether their certificate counts. A real server on loopback.</summary>
 public sealed class DoorCertificateTests : IDisposable
 {
+    private const string NotIssued = "was not issued by an authority in --client-ca";
+
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("toystore-");
     private readonly Authority _trusted;
     private readonly Authority _stranger;
@@ -31,16 +33,41 @@ public sealed class DoorCertificateTests : IDisposable
     {
         await using var server = await OpenAsync(_trusted.CertificateFile);
         Assert.Equal("CN=client", await AskAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
-        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
+        await RefusedAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2)), NotIssued);
     }
 
     [Fact]
     public async Task A_certificate_that_has_run_out_is_not_let_in()
     {
         await using var server = await OpenAsync(_trusted.CertificateFile);
-        await Assert.ThrowsAsync<HttpRequestException>(() =>
-            AskAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddHours(-1)))
-        );
+        await RefusedAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddHours(-1)), "has expired");
+    }
+
+    [Fact]
+    public async Task An_intermediate_authority_admits_what_it_has_issued_and_nothing_else()
+    {
+        var later = DateTimeOffset.UtcNow.AddDays(2);
+        using var team = _trusted.Intermediate("team", later);
+        using var below = team.Intermediate("below", later);
+        using var sibling = _trusted.Intermediate("sibling", later);
+        using var namesake = _stranger.Intermediate("team", later);
+        using var pretender = team.Intermediate("pretender", later, isAuthority: false);
+        await using var server = await OpenAsync(team.CertificateFile);
+        Assert.Equal("CN=a", await AskAsync(server, team.Issue("a", later)));
+        Assert.Equal("CN=b", await AskAsync(server, below.Issue("b", later)));
+        await RefusedAsync(server, team.Issue("c", DateTimeOffset.UtcNow.AddHours(-1)), "has expired");
+        foreach (var issuer in (Authority[])[_trusted, sibling, namesake, pretender])
+        {
+            await RefusedAsync(server, issuer.Issue("d", later), NotIssued);
+        }
+    }
+
+    [Fact]
+    public async Task An_intermediate_authority_that_has_expired_admits_nobody()
+    {
+        using var team = _trusted.Intermediate("team", DateTimeOffset.UtcNow.AddHours(-1));
+        await using var server = await OpenAsync(team.CertificateFile);
+        await RefusedAsync(server, team.Issue("client", DateTimeOffset.UtcNow.AddDays(2)), "has expired");
     }
 
     [Fact]
@@ -72,18 +99,25 @@ public sealed class DoorCertificateTests : IDisposable
         Assert.Equal("CN=first", await AskAsync(server, first));
 
         File.Copy(_stranger.CertificateFile, clients, overwrite: true);
-        File.SetLastWriteTimeUtc(clients, DateTime.UtcNow.AddDays(1));
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal("CN=second", await AskAsync(server, second));
-        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(server, first));
+        await RefusedAsync(server, first, NotIssued);
     }
 
     [Theory]
     [InlineData(PeerNamesKind.Any, true, true)]
+    [InlineData(PeerNamesKind.Any, true, true, true)]
+    [InlineData(PeerNamesKind.Any, false, false, true)]
     [InlineData(PeerNamesKind.Any, false, false)]
     [InlineData(PeerNamesKind.Node, true, false)]
-    public async Task A_node_does_not_start_where_a_client_would_count_as_a_member(PeerNamesKind names, bool isShared, bool isRefused)
+    public async Task A_node_does_not_start_where_a_client_would_count_as_a_member(
+        PeerNamesKind names,
+        bool isShared,
+        bool isRefused,
+        bool isIntermediate = false
+    )
     {
+        using var intermediate = _trusted.Intermediate("clients", DateTimeOffset.UtcNow.AddDays(2));
         var peers = Path.Combine(_root.FullName, "peers.pem");
         File.WriteAllText(
             peers,
@@ -103,7 +137,7 @@ public sealed class DoorCertificateTests : IDisposable
                 {
                     Http = new Toystore.Core.Placement.Endpoint("127.0.0.1", 8101),
                     Certificate = own,
-                    ClientAuthority = _trusted.CertificateFile,
+                    ClientAuthority = (isIntermediate ? intermediate : _trusted).CertificateFile,
                 }
             );
         });
@@ -128,12 +162,22 @@ public sealed class DoorCertificateTests : IDisposable
         );
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(server => server.Listen(IPAddress.Loopback, 0, certificate.Protect));
+        builder.WebHost.ConfigureKestrel(server =>
+            server.Listen(
+                IPAddress.Loopback,
+                0,
+                new DoorCertificate(certificate, "--client-ca", TimeProvider.System, NullLogger.Instance).Protect
+            )
+        );
         var app = builder.Build();
+        app.UseTlsRefusals();
         app.Run(static context => context.Response.WriteAsync(context.Connection.ClientCertificate?.Subject ?? "nobody"));
         await app.StartAsync(TestContext.Current.CancellationToken);
         return app;
     }
+
+    private async Task RefusedAsync(WebApplication server, string certificate, string reason) =>
+        Assert.Contains($"refuses the client certificate: it {reason}", await AskAsync(server, certificate), StringComparison.Ordinal);
 
     // Whom the server takes the client for.
     private async Task<string> AskAsync(WebApplication server, string? clientCertificate)
@@ -146,14 +190,12 @@ public sealed class DoorCertificateTests : IDisposable
             RevocationMode = X509RevocationMode.NoCheck,
         };
         handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_trusted.CertificateFile);
-        using var own = clientCertificate is null ? null : X509Certificate2.CreateFromPemFile(clientCertificate, clientCertificate);
-        if (own is not null)
-        {
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => own;
-        }
-
+        handler.SslOptions.ClientCertificateContext = clientCertificate is null
+            ? null
+            : PemFile.ReadWithKey(clientCertificate, clientCertificate);
         using var client = new HttpClient(handler);
         var port = new Uri(server.Urls.Single()).Port;
-        return await client.GetStringAsync(new Uri($"https://127.0.0.1:{port}/"), TestContext.Current.CancellationToken);
+        using var answer = await client.GetAsync(new Uri($"https://127.0.0.1:{port}/"), TestContext.Current.CancellationToken);
+        return await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 }
