@@ -30,6 +30,9 @@ internal sealed class BackupException(string message, Exception? inner = null) :
     /// <summary>True if the same call may succeed in a moment.</summary>
     public bool IsTransient { get; init; }
 
+    /// <summary>True if a node has rejected the client's credentials, its rights or the way it connects.</summary>
+    public bool IsRejection { get; init; }
+
     /// <summary>True if a file of the backup is missing or damaged.</summary>
     public bool IsDamage { get; init; }
 }

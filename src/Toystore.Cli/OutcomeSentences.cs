@@ -1,4 +1,6 @@
 using System.Globalization;
+using Toystore.Server.Access;
+using Toystore.Server.Http;
 
 namespace Toystore.Cli;
 
@@ -55,6 +57,13 @@ internal static class OutcomeSentences
             ListOutcome.Invalid invalid => (invalid.Problem, ExitCode.Usage),
             _ => throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "No such outcome."),
         };
+
+    /// <summary>True if the problem of a request is that the client is not admitted, so that every further one would fail too.</summary>
+    /// <remarks>Compares only the beginning, because the advice that follows differs between releases.</remarks>
+    public static bool RefusesClient(string problem) =>
+        new[] { Problem.Stranger.Detail, Problem.WrongSecret.Detail, Problem.NeedsTls.Detail, TlsRefusal.Certificate.Lead }.Any(refusal =>
+            problem.AsSpan().StartsWith(refusal.AsSpan(0, 30), StringComparison.Ordinal)
+        );
 
     private static string Overloaded(TimeSpan retryAfter) =>
         string.Create(

@@ -114,7 +114,8 @@ internal static class ToystoreCommandLine
                 {
                     return ExitCode.Interrupted;
                 }
-                catch (UsageException e)
+                catch (Exception e)
+                    when (e is UsageException or ClusterUnreachableException { IsRejection: true } or BackupException { IsRejection: true })
                 {
                     await terminal.Error.WriteLineAsync(e.Message);
                     return ExitCode.Usage;

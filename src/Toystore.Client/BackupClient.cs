@@ -67,6 +67,7 @@ internal sealed class BackupClient(ToystoreHttpOptions options) : IClusterBackup
                 Sent.Answered { Answer: var answer } => throw new BackupException(answer.Detail)
                 {
                     IsTransient = answer.Status is >= HttpStatusCode.BadGateway or HttpStatusCode.TooManyRequests or HttpStatusCode.Gone,
+                    IsRejection = answer.IsRejection,
                 },
                 Sent.Nowhere(var detail) => throw new BackupException(detail) { IsTransient = true },
                 Sent.Lost(var detail) => throw new BackupException(detail) { IsTransient = true },

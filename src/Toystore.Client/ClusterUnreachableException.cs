@@ -6,4 +6,7 @@ public sealed class ClusterUnreachableException : IOException
     /// <summary>Creates an exception with a sentence that says what was tried and what to do.</summary>
     public ClusterUnreachableException(string message, Exception? inner = null)
         : base(message, inner) { }
+
+    /// <summary>True if a node did answer, and rejected the client: see <see cref="Answer.IsRejection"/>.</summary>
+    internal bool IsRejection { get; init; }
 }

@@ -409,7 +409,7 @@ public sealed class ToystoreHttpClient
                 }
 
             case Sent.Answered { Answer: var answer }:
-                throw new ClusterUnreachableException(answer.Detail);
+                throw new ClusterUnreachableException(answer.Detail) { IsRejection = answer.IsRejection };
             case Sent.Nowhere nowhere:
                 throw new ClusterUnreachableException(nowhere.Detail);
             case Sent.Lost lost:

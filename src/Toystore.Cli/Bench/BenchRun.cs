@@ -55,6 +55,13 @@ internal sealed class BenchRun(BenchOptions options, Func<CancellationToken, Val
     {
         var problems = new string?[workers.Length];
         await ThreadsAsync("preload", workers, number => problems[number] = workers[number].Preload(), show, cancellationToken);
+        if (problems.Any(static problem => problem is "403" or "NOPERM"))
+        {
+            throw new UsageException(
+                $"The user lacks the right to write keys that begin with '{options.Prefix}': ask an admin for it, or choose another --prefix."
+            );
+        }
+
         return problems.FirstOrDefault(problem => problem is not null) is { } first
             ? $"The keys could not be written before the measurement: {first}. Check `toystore status`, or leave the preload out with --no-preload."
             : null;

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Text;
 using Spectre.Console;
 using Toystore.Cli.Bench;
 using Toystore.Client;
+using Toystore.Core;
 
 namespace Toystore.Cli.Commands;
 
@@ -141,6 +143,17 @@ internal static class BenchCommand
                 Token = shared.ClientOptions(parsed) is { User: not null } own ? own.Secret : shared.ClientOptions(parsed).Token,
                 Timeout = parsed.GetValue(shared.Timeout) ?? byDefault.Timeout,
             };
+
+            // The workers only count status codes. One ordinary request first says why a client is not admitted.
+            if (
+                Key.TryCreate(Encoding.UTF8.GetBytes(options.Prefix + "0"), out var probe)
+                && await client.GetAsync(probe, cancellationToken: cancellationToken) is ReadOutcome.Invalid(var refusal)
+                && OutcomeSentences.RefusesClient(refusal)
+            )
+            {
+                throw new UsageException(refusal);
+            }
+
             var run = new BenchRun(options, token => StatusAsync(client, token), TimeProvider.System);
             var (report, problem) = await WatchAsync(terminal, show => run.RunAsync(show, cancellationToken));
             if (report is null)

@@ -152,6 +152,10 @@ internal sealed class ClusterToJoin : ISettingSource
         {
             return (ClusterFile.Parse(TextFile.Read(path), FileNameOfCluster), null);
         }
+        catch (ClusterUnreachableException e) when (e.IsRejection)
+        {
+            throw new UsageException($"The cluster that this node is to join has refused its request. {e.Message}");
+        }
         catch (ClusterUnreachableException e)
         {
             throw new ClusterUnreachableException(

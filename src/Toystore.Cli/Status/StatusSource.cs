@@ -14,7 +14,7 @@ internal sealed record StatusSeen(ClusterStatus? Status, Uri Node, string? Remar
 /// </summary>
 internal sealed class StatusSource : IDisposable
 {
-    private const int ReasonCharsMax = 200;
+    private const int ReasonCharsMax = 400;
 
     private readonly ToystoreHttpOptions _options;
     private readonly IReadOnlyList<Uri> _named;
@@ -35,9 +35,11 @@ internal sealed class StatusSource : IDisposable
     public ToystoreHttpClient Client => ClientOf(_asked);
 
     /// <summary>Asks for the current status.</summary>
+    /// <exception cref="ClusterUnreachableException">No node gave it, and a named one has rejected the credentials.</exception>
     public async Task<StatusSeen> AskAsync(CancellationToken cancellationToken)
     {
         var failures = new List<string>();
+        ClusterUnreachableException? rejection = null;
         foreach (var node in _known.Where(node => node != _asked).Prepend(_asked).ToList())
         {
             try
@@ -51,11 +53,14 @@ internal sealed class StatusSource : IDisposable
             }
             catch (ClusterUnreachableException e)
             {
+                rejection ??= e.IsRejection && _named.Contains(node) ? e : null;
                 failures.Add(e.Message.Length > ReasonCharsMax ? e.Message[..ReasonCharsMax] : e.Message);
             }
         }
 
-        return new StatusSeen(null, _asked, $"None of {_known.Count} nodes answers; trying again. {failures[0]}");
+        return rejection is null
+            ? new StatusSeen(null, _asked, $"None of {_known.Count} nodes answers; trying again. {failures[0]}")
+            : throw rejection;
     }
 
     /// <inheritdoc/>

@@ -116,11 +116,11 @@ public sealed class BackupCommandTests : IDisposable
         await using var server = await StartAsync();
         await server.SetAsync("narrow", "+@all ~shop:*");
         await server.SetAsync("copier", "+toy|backup %R~*");
-        await RunAsync("backup PLACE --prefix shop:", ExitCode.Failed, "It needs %R~*", "narrow");
+        await RunAsync("backup PLACE --prefix shop:", ExitCode.Usage, "It needs %R~*", "narrow");
         Assert.Empty(_folder.GetFileSystemInfos());
         await RunAsync("backup PLACE", user: "copier");
-        await RunAsync("restore PLACE", ExitCode.Failed, "lacks the right 'toy|restore'", "copier");
-        await RunAsync("restore PLACE", ExitCode.Failed, "It needs ~*", "narrow");
+        await RunAsync("restore PLACE", ExitCode.Usage, "lacks the right 'toy|restore'", "copier");
+        await RunAsync("restore PLACE", ExitCode.Usage, "It needs ~*", "narrow");
         await RunAsync("backup", ExitCode.Failed, "has no place for backups");
     }
 

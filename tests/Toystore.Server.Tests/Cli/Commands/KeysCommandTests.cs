@@ -85,7 +85,7 @@ public sealed class KeysCommandTests
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(403, "not-from-here");
         var terminal = new TestTerminal();
-        Assert.Equal(ExitCode.Unavailable, await terminal.RunAsync("keys", "list", "--node", node.HostAndPort));
+        Assert.Equal(ExitCode.Usage, await terminal.RunAsync("keys", "list", "--node", node.HostAndPort));
         Assert.NotEmpty(terminal.Error);
     }
 }
