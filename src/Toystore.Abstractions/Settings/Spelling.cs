@@ -14,6 +14,12 @@ internal static class Spelling
             .Select(near => near.Name)
             .FirstOrDefault();
 
+    /// <summary>Returns the end of a sentence about an unknown name: the name that was meant, or else all that exist.</summary>
+    public static string Advice(string written, IReadOnlyList<string> names) =>
+        Meant(written, names, StringComparison.OrdinalIgnoreCase) is { } meant
+            ? $": did you mean '{meant}'?"
+            : $": the known ones are {string.Join(", ", names.SkipLast(1))} and {names[^1]}.";
+
     // Levenshtein distance, computed row by row.
     private static int Distance(string one, string other, StringComparison comparison)
     {

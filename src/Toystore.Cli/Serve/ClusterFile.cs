@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Serve;
 
@@ -86,7 +87,7 @@ internal sealed class ClusterFile : ISettingSource
                 break;
             default:
                 throw new UsageException(
-                    $"{fileName} has a property '{property.Name}' that means nothing here: the known ones are {string.Join(", ", Scalars.Keys)}, members and policies."
+                    $"{fileName} has a property '{property.Name}' that means nothing here{Spelling.Advice(property.Name, [.. Scalars.Keys, "members", "policies"])}"
                 );
         }
     }
@@ -115,7 +116,7 @@ internal sealed class ClusterFile : ISettingSource
     {
         var id = element.TryGetProperty("id", out var given)
             ? Text(given, "id of " + origin)
-            : throw new UsageException($"{origin} has no id.");
+            : throw new UsageException($"{origin} has no id{Misspelt(element, "id")}.");
         var parts = element
             .EnumerateObject()
             .Where(part => part.Name != "id" && part.Value.ValueKind != JsonValueKind.Null)
@@ -128,7 +129,15 @@ internal sealed class ClusterFile : ISettingSource
         && element.TryGetProperty("policy", out var policy)
         && element.EnumerateObject().Count() == 2
             ? $"{Text(prefix, "prefix of " + origin)}={Text(policy, "policy of " + origin)}"
-            : throw new UsageException($"{origin} has exactly a prefix and a policy.");
+            : throw new UsageException($"{origin} has exactly a prefix and a policy{Misspelt(element, "prefix", "policy")}.");
+
+    private static string Misspelt(JsonElement element, params string[] names) =>
+        string.Concat(
+            from part in element.EnumerateObject()
+            let meant = Spelling.Meant(part.Name, names, StringComparison.OrdinalIgnoreCase)
+            where meant is not null && meant != part.Name
+            select $"; write '{meant}' for '{part.Name}'"
+        );
 
     private static string Text(JsonElement element, string origin) =>
         element.ValueKind switch

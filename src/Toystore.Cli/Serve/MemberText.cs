@@ -1,5 +1,6 @@
 using System.Globalization;
 using Toystore.Core;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Serve;
 
@@ -54,7 +55,8 @@ internal static class MemberText
                     "peer" or "http" or "redis" => $"{name} of {id} is '{value}', which is no address: write it like 127.0.0.1:9101.",
                     "zone" => $"zone of {id} is empty: name it, or leave it out.",
                     "weight" => $"weight of {id} is '{value}': it is a whole number, 1 to {WeightMax}.",
-                    _ => $"{id} has a '{name}' that means nothing here: the known ones are id, peer, http, redis, zone and weight.",
+                    _ =>
+                        $"{id} has a '{name}' that means nothing here{Spelling.Advice(name, ["id", "peer", "http", "redis", "zone", "weight"])}",
                 };
                 return false;
             }
