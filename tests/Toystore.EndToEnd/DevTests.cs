@@ -50,6 +50,28 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
+    public async Task The_hints_work_if_the_nodes_have_taken_tokens_from_the_shell()
+    {
+        const string Tokens = "the-token-of-another-cluster;and-the-one-that-it-had-before";
+        var dev = Keep(
+            RunningProcess.Toystore([], ["dev", "--nodes", "1", "--n", "1", "--data", Data, "--port-offset", $"{Offset}"], Tokens)
+        );
+        await Patience.UntilAsync(
+            "dev has started",
+            () => dev.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !dev.IsRunning,
+            Cancel
+        );
+        Assert.DoesNotContain("the-token-of", dev.Text, StringComparison.Ordinal);
+        var hints = dev
+            .Text.Split('\n')
+            .SkipWhile(line => !line.StartsWith("Try:", StringComparison.Ordinal))
+            .Take(3)
+            .Select(line => line[6..]);
+        var shell = Keep(RunningProcess.Start("sh", ["-c", string.Join('\n', hints)], environment: [new("TOYSTORE_TOKEN", Tokens)]));
+        Assert.Equal("hellohello\n", (await shell.EndAsync(Cancel)).Expect(0).Output);
+    }
+
+    [Fact]
     public async Task A_node_is_added_and_the_same_cluster_is_there_again_the_next_time()
     {
         var dev = await StartAsync();

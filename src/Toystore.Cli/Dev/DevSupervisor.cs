@@ -1,5 +1,6 @@
 using System.Globalization;
 using Spectre.Console;
+using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Dev;
 
@@ -89,16 +90,27 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
                 "http://" + member.Http,
                 member.Redis,
                 _seen[member.Id]!.Id.ToString(CultureInfo.InvariantCulture),
-                Path.GetRelativePath(Environment.CurrentDirectory, layout.LogFile(member.Id))
+                Markup.Escape(Path.GetRelativePath(Environment.CurrentDirectory, layout.LogFile(member.Id)))
             );
         }
 
         terminal.Tables.Write(table);
         var (first, last) = (members[0], members[^1]);
+        var (curl, redis) = ("curl", "redis-cli");
+        if (new EnvironmentSettings(terminal.Environment).Find(SettingNames.Token) is [{ Origin: var variable }, ..] tokens)
+        {
+            // The nodes inherit the variable. The hints name it, since its value is a secret.
+            var token = tokens.Count == 1 ? $"${variable}" : $"${{{variable}%%;*}}";
+            (curl, redis) = ($"curl -H \"Authorization: Bearer {token}\"", $"REDISCLI_AUTH=\"{token}\" redis-cli");
+            terminal.Output.WriteLine(
+                $"{variable} is set, so the nodes require that token: set it in your other terminals too. For a cluster without one: unset {variable}"
+            );
+        }
+
         terminal.Output.WriteLine($"Look: http://{first.Http}/console/");
-        terminal.Output.WriteLine($"Try:  curl -X PUT --data-binary 'hello' http://{first.Http}/v1/keys/greeting");
-        terminal.Output.WriteLine($"      curl http://{last.Http}/v1/keys/greeting");
-        terminal.Output.WriteLine($"      redis-cli -p {first.Redis.Split(':')[^1]} get greeting");
+        terminal.Output.WriteLine($"Try:  {curl} -X PUT --data-binary 'hello' http://{first.Http}/v1/keys/greeting");
+        terminal.Output.WriteLine($"      {curl} http://{last.Http}/v1/keys/greeting");
+        terminal.Output.WriteLine($"      {redis} -p {first.Redis.Split(':')[^1]} get greeting");
         terminal.Output.WriteLine(
             $"Then: {terminal.Command} dev kill {last.Id}{DataFlag}   {terminal.Command} dev start {last.Id}{DataFlag}   (in another terminal)"
         );
