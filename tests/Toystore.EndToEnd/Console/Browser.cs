@@ -99,6 +99,21 @@ internal sealed class Browser : IAsyncDisposable
 
         public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
+        /// <summary>Checks the page at the width of a telephone: no table is cut off, and no name or rule is squeezed.</summary>
+        public async Task FitsATelephoneAsync(string picture)
+        {
+            var size = Page.ViewportSize!;
+            await Page.SetViewportSizeAsync(390, size.Height);
+            await Page.WaitForFunctionAsync( // the menu takes a moment to slide out of the way
+                """
+                () => ![...document.querySelectorAll('.scroll')].some(box => box.scrollWidth > box.clientWidth)
+                  && ![...document.querySelectorAll('td.mono:not(.name)')].some(cell => cell.clientWidth < 130)
+                """
+            );
+            await TakePictureAsync(picture + "-390");
+            await Page.SetViewportSizeAsync(size.Width, size.Height);
+        }
+
         public async Task TakePictureAsync(string name)
         {
             if (Pictures is not null)

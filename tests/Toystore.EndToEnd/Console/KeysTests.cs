@@ -36,6 +36,7 @@ public sealed class KeysTests : RealProcessTests
         await Link(visit, "2024/").ClickAsync();
         await visit.SeesAsync(Row(visit, "a.png").GetByText("2.93 KiB"));
         await visit.SeesAsync(Row(visit, "a.png").GetByText("in 2 h"));
+        await visit.FitsATelephoneAsync("keys");
         await visit.Page.GoBackAsync();
         await visit.SeesAsync("2 keys that begin with img/");
         await Link(visit, "All keys").ClickAsync();

@@ -42,10 +42,12 @@ public sealed class UsersTests : RealProcessTests
         await admin.Button("Ask").ClickAsync();
         await admin.SeesAsync("No, shop may not del cart/1");
         await admin.TakePictureAsync("users");
+        await admin.FitsATelephoneAsync("users");
         await admin.GoToAsync("backups");
         await admin.Button("Back up now").ClickAsync();
         await admin.SeesAsync(admin.Page.GetByRole(AriaRole.Cell, new() { Name = "complete" }));
         await admin.TakePictureAsync("backups");
+        await admin.FitsATelephoneAsync("backups");
         await admin.GoToAsync("users");
 
         var shop = await browser.OpenAsync(cluster[1].Http, "keys?view=list&key=shop:cart");
