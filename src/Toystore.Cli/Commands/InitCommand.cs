@@ -27,6 +27,17 @@ internal static class InitCommand
             ),
             HelpName = "NUMBER",
         };
+        var announce = new Option<string?>("--announce")
+        {
+            Description =
+                $"For kubernetes and compose: the host at which clients reach the nodes' published ports, or `{InitPlan.Inside}` for clients that run beside them. [default: 127.0.0.1 for compose, {InitPlan.Inside} for kubernetes]",
+            HelpName = "HOST",
+        };
+        var space = new Option<string?>("--namespace")
+        {
+            Description = "For kubernetes: the namespace. [default: default]",
+            HelpName = "NAME",
+        };
         var force = new Option<bool>("--force")
         {
             Description = "Replace files that are there. That gives the cluster a new id and new secrets, which running nodes do not take.",
@@ -40,6 +51,8 @@ internal static class InitCommand
             target,
             hosts,
             nodes,
+            announce,
+            space,
             force,
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
@@ -80,6 +93,8 @@ internal static class InitCommand
                         text => InitPlan.InContainers(kind, text),
                         cancellationToken
                     );
+            plan = parsed.GetValue(announce) is { } host ? plan.Announcing(host) : plan;
+            plan = parsed.GetValue(space) is { } name ? plan.InNamespace(name) : plan;
             await new InitFiles(parsed.GetValue(directory)?.FullName ?? Environment.CurrentDirectory).WriteAsync(
                 plan,
                 parsed.GetValue(force),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 
 namespace Toystore.Cli.Init;
 
@@ -12,7 +13,11 @@ internal static class ComposeFiles
             Next:
               1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release -t:PublishContainer
               2. docker compose --file {Path.Combine(directory, "compose.yaml")} up --detach
-              3. set -a; . {Path.GetFullPath(Path.Combine(directory, "toystore.env"))}; toystore status --node 127.0.0.1:8101
+              3. set -a; . {Path.GetFullPath(Path.Combine(directory, "toystore.env"))}; toystore status --node {new NodeAddress(
+                plan.PublicHost ?? "127.0.0.1",
+                8101
+            )}
+            {Audience(plan)}
             """
         );
 
@@ -33,11 +38,26 @@ internal static class ComposeFiles
                 <<: *node
                 command: [serve, --config, /etc/toystore/cluster.json, --id, {{id}}]
                 volumes: ["./cluster.json:/etc/toystore/cluster.json:ro", "{{id}}:/home/app"]
-                ports: ["127.0.0.1:{{8101 + index}}:8101", "127.0.0.1:{{7101 + index}}:7101"]
+                ports: ["{{Published(plan, 8101 + index)}}:8101", "{{Published(plan, 7101 + index)}}:7101"]
             """)}}
         volumes:
         {{Lines(plan, (id, _) => $"  {id}:")}}
         """;
+
+    private static string Audience(InitPlan plan) =>
+        plan.PublicHost is null ? "The nodes announce their service names, so Redis Cluster clients must run in the same Compose network."
+        : Loopback(plan) is not null
+            ? $"The nodes announce {plan.PublicHost}, so Redis Cluster clients must run on this machine, outside containers. For others: --announce."
+        : $"The nodes announce {plan.PublicHost}, and their ports are published on all addresses of this machine.";
+
+    // Any other host may be a name, or an address that a router translates, and Docker could bind to neither.
+    private static string Published(InitPlan plan, int port) =>
+        Loopback(plan) is { } host ? new NodeAddress(host, port).ToString() : port.ToString(CultureInfo.InvariantCulture);
+
+    private static string? Loopback(InitPlan plan) =>
+        plan.PublicHost is null or "localhost" ? "127.0.0.1"
+        : IPAddress.TryParse(plan.PublicHost, out var address) && IPAddress.IsLoopback(address) ? plan.PublicHost
+        : null;
 
     private static string Lines(InitPlan plan, Func<string, int, FormattableString> line) =>
         string.Join('\n', plan.Members.Select((member, index) => line(member.Id.ToString(), index).ToString(CultureInfo.InvariantCulture)));

@@ -23,21 +23,33 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
     public const int NodesDefault = 3;
     public const int NodesMax = 99;
 
-    /// <summary>The members, each with the default ports on its host.</summary>
-    public IReadOnlyList<ServeMember> Members { get; } =
-    [
-        .. Hosts.Select(
-            (host, index) =>
-                new ServeMember(
-                    new NodeId((ulong)index + 1),
-                    MemberText.DefaultZone,
-                    1,
-                    new NodeAddress(host, 9101),
-                    new NodeAddress(host, 8101),
-                    new NodeAddress(host, 7101)
-                )
-        ),
-    ];
+    /// <summary>The word for <see cref="Announcing"/> that stands for the containers' own names.</summary>
+    public const string Inside = "inside";
+
+    /// <summary>
+    /// The host at which the containers' client ports are published, and which the members announce to clients; null if they announce their
+    /// own names.
+    /// </summary>
+    public string? PublicHost { get; private init; }
+
+    /// <summary>The Kubernetes namespace, which is part of the pods' names for clients in other namespaces.</summary>
+    public string Namespace { get; private init; } = "default";
+
+    /// <summary>The members. Each listens at the default ports, whatever addresses it announces to clients.</summary>
+    public IReadOnlyList<ServeMember> Members =>
+        [
+            .. Hosts.Select(
+                (host, index) =>
+                    new ServeMember(
+                        new NodeId((ulong)index + 1),
+                        MemberText.DefaultZone,
+                        1,
+                        new NodeAddress(host, 9101),
+                        ForClients(index, port: 8101, nodePort: 30801),
+                        ForClients(index, port: 7101, nodePort: 30701)
+                    )
+            ),
+        ];
 
     /// <summary>Reads the name of a system that can run the nodes.</summary>
     /// <exception cref="UsageException">The text is not one of the three names.</exception>
@@ -90,5 +102,40 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
                         ),
                 ]
             )
+            {
+                PublicHost = kind == InitKind.Compose ? "127.0.0.1" : null,
+            }
             : throw new UsageException($"'{text}' is no number of nodes: write 1 to {NodesMax}.");
+
+    /// <summary>Returns the plan with the host that the members announce to clients, or with <see cref="Inside"/>.</summary>
+    /// <exception cref="UsageException">The text is not a host that clients could connect to.</exception>
+    public InitPlan Announcing(string text)
+    {
+        var host = text is ['[', .. var bare, ']'] ? bare : text;
+        return Kind == InitKind.Systemd
+                ? throw new UsageException("--announce is for kubernetes and compose. With systemd the nodes announce their --hosts.")
+            : Uri.CheckHostName(host) is UriHostNameType.Unknown || host is "0.0.0.0" or "::"
+                ? throw new UsageException(
+                    $"--announce is '{text}': write an address or host name that clients can reach, without a port, or {Inside}."
+                )
+            : this with { PublicHost = host == Inside ? null : host };
+    }
+
+    /// <summary>Returns the plan for a Kubernetes namespace.</summary>
+    /// <exception cref="UsageException">The text is not the name of a namespace.</exception>
+    public InitPlan InNamespace(string text) =>
+        Kind != InitKind.Kubernetes ? throw new UsageException("--namespace is for kubernetes: leave it out.")
+        : text is [not '-', ..] and [.., not '-'] and { Length: <= 63 }
+        && text.All(static letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-')
+            ? this with
+            {
+                Namespace = text,
+            }
+        : throw new UsageException($"--namespace is '{text}': write 1 to 63 lower-case letters and digits, with dashes only between them.");
+
+    // On one host the members need a port each. Kubernetes publishes ports from 30000 on.
+    private NodeAddress ForClients(int index, int port, int nodePort) =>
+        PublicHost is null
+            ? new NodeAddress(Kind == InitKind.Kubernetes ? $"{Hosts[index]}.{Namespace}.svc" : Hosts[index], port)
+            : new NodeAddress(PublicHost, (Kind == InitKind.Kubernetes ? nodePort : port) + index);
 }

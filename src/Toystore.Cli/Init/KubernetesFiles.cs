@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Init;
 
@@ -8,37 +9,107 @@ namespace Toystore.Cli.Init;
 /// </summary>
 internal static class KubernetesFiles
 {
-    private const string Kustomization = """
-        apiVersion: kustomize.config.k8s.io/v1beta1
-        kind: Kustomization
-        resources: [toystore.yaml]
-        generatorOptions:
-          disableNameSuffixHash: true
-        configMapGenerator:
-          - name: toystore
-            files: [cluster.json]
-        secretGenerator:
-          - name: toystore
-            envs: [toystore.env]
+    // A rolling update of Parallel pods deletes one while another is down, and ignores the disruption budget. Evictions obey it.
+    private const string Restart = """
+        #!/bin/sh
+        # Restarts the pods one at a time, to apply a new image or new settings. Arguments go to kubectl: sh restart.sh --context prod
+        # The disruption budget refuses an eviction while another pod is down. This script stops then, and can be run again.
+        set -eu
+        namespace=NAMESPACE
+        set -- --namespace "$namespace" "$@"
+        state='jsonpath={.metadata.uid} {.status.conditions[?(@.type=="Ready")].status}'
+        pods=$(kubectl "$@" get pods --selector app=toystore --output 'jsonpath={.items[*].metadata.name}')
+        [ -n "$pods" ] || { echo "There is no pod of Toystore in the namespace $namespace." >&2; exit 1; }
+        for pod in $pods; do
+          old=$(kubectl "$@" get pod "$pod" --output "$state")
+          printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"}}' "$pod" |
+            kubectl "$@" create --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" --filename - >/dev/null ||
+            { echo "$pod was not restarted. If another pod is not ready, fix that one first." >&2; exit 1; }
+          echo "Waiting for the new $pod to be ready."
+          while :; do
+            sleep 2
+            new=$(kubectl "$@" get pod "$pod" --ignore-not-found --output "$state")
+            if [ "${new% *}" != "${old% *}" ] && [ "${new#* }" = True ]; then break; fi
+          done
+          sleep 10 # the others deliver the writes that it has missed
+        done
         """;
 
     public static InitRun Of(InitPlan plan, string directory) =>
         new(
             [
-                new InitFile("toystore.yaml", "StatefulSet, services and disruption budget", Manifests(plan.Hosts.Count)),
+                new InitFile(
+                    "toystore.yaml",
+                    "StatefulSet, services and disruption budget",
+                    Manifests(plan.Hosts.Count) + string.Concat(plan.PublicHost is null ? [] : plan.Members.Select(NodePorts))
+                ),
                 new InitFile(
                     "kustomization.yaml",
                     "puts them together, with cluster.json as a ConfigMap and toystore.env as a Secret",
-                    Kustomization
+                    Kustomization(plan.Namespace)
+                ),
+                new InitFile(
+                    "restart.sh",
+                    "restarts the pods one at a time, after a change of the image or the settings",
+                    Restart.Replace("NAMESPACE", plan.Namespace, StringComparison.Ordinal)
                 ),
             ],
-            $"""
-            Next:
-              1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release -t:PublishContainer
-                 Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
-              2. kubectl apply --kustomize {directory}
-              3. kubectl rollout status statefulset/toystore
-            Applications find the cluster at http://toystore-clients:8101, and Redis clients at toystore-clients:7101.
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $$"""
+                Next:
+                  1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release -t:PublishContainer
+                     Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
+                  2. kubectl apply --kustomize {{directory}}
+                  3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m
+                {{Audience(plan)}}
+                """
+            )
+        );
+
+    private static string Audience(InitPlan plan) =>
+        plan.PublicHost is null
+            ? $"""
+                Applications find the cluster at http://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
+                For another namespace than {plan.Namespace}, or clients outside Kubernetes, run init with --namespace or --announce.
+                """
+            : $"Applications find the cluster at http://{plan.Members[0].Http}, and Redis clients at {plan.Members[0].Redis}. Each further node has the next port.";
+
+    private static string Kustomization(string space) =>
+        $"""
+            apiVersion: kustomize.config.k8s.io/v1beta1
+            kind: Kustomization
+            namespace: "{space}" # also in cluster.json and restart.sh
+            resources: [toystore.yaml]
+            generatorOptions:
+              disableNameSuffixHash: true
+            configMapGenerator:
+              - name: toystore
+                files: [cluster.json]
+            secretGenerator:
+              - name: toystore
+                envs: [toystore.env]
+            """;
+
+    private static string NodePorts(ServeMember member, int index) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $$"""
+
+            ---
+            # For clients outside Kubernetes: the addresses of {{member.Id}} in cluster.json.
+            apiVersion: v1
+            kind: Service
+            metadata:
+              name: toystore-{{index}}
+              labels: { app: toystore }
+            spec:
+              type: NodePort
+              publishNotReadyAddresses: true # a drained node still serves
+              selector: { statefulset.kubernetes.io/pod-name: toystore-{{index}} }
+              ports:
+                - { name: http, port: 8101, nodePort: {{member.Http!.Port}} }
+                - { name: redis, port: 7101, nodePort: {{member.Redis!.Port}} }
             """
         );
 
@@ -91,7 +162,7 @@ internal static class KubernetesFiles
               serviceName: toystore
               replicas: {{nodes.ToString(CultureInfo.InvariantCulture)}} # the members in cluster.json
               podManagementPolicy: Parallel
-              minReadySeconds: 10
+              updateStrategy: { type: OnDelete } # a rolling update would ignore the disruption budget: use restart.sh
               selector:
                 matchLabels: { app: toystore }
               template:

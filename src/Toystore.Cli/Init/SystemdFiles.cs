@@ -27,7 +27,8 @@ internal static class SystemdFiles
         NoNewPrivileges=yes
         PrivateTmp=yes
         ProtectHome=yes
-        ProtectSystem=strict
+        # Not strict, which would make every backup directory read-only.
+        ProtectSystem=full
 
         [Install]
         WantedBy=multi-user.target

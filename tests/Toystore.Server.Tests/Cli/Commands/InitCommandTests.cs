@@ -14,10 +14,28 @@ public sealed class InitCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData("n3", "10.0.0.3", "--for", "systemd", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3")]
-    [InlineData("n3", "n3", "--for", "compose")]
-    [InlineData("toystore-2", "toystore-2.toystore", "--for", "kubernetes")]
-    public async Task A_node_starts_with_the_files_as_the_member_that_it_is(string id, string host, params string[] flags)
+    [InlineData("n3", "10.0.0.3", "10.0.0.3:8101 10.0.0.3:7101", "--for", "systemd", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3")]
+    [InlineData("n3", "n3", "127.0.0.1:8103 127.0.0.1:7103", "--for", "compose")]
+    [InlineData("n3", "n3", "n3:8101 n3:7101", "--for", "compose", "--announce", "inside")]
+    [InlineData(
+        "toystore-2",
+        "toystore-2.toystore",
+        "k8s.example:30803 k8s.example:30703",
+        "--for",
+        "kubernetes",
+        "--announce",
+        "k8s.example"
+    )]
+    [InlineData(
+        "toystore-2",
+        "toystore-2.toystore",
+        "toystore-2.toystore.shop.svc:8101 toystore-2.toystore.shop.svc:7101",
+        "--for",
+        "kubernetes",
+        "--namespace",
+        "shop"
+    )]
+    public async Task A_node_starts_with_the_files_as_the_member_that_it_is(string id, string host, string announced, params string[] flags)
     {
         await InitAsync(0, flags);
         using var terminal = NewTerminal();
@@ -32,8 +50,8 @@ public sealed class InitCommandTests : IDisposable
         terminal.Environment.Add("TOYSTORE_ID", id);
         Assert.Equal((0, ""), (await terminal.RunAsync("serve", "--config", In("cluster.json"), "--data", In("data")), terminal.Error));
         Assert.Equal(
-            ("n3", 3, host, host),
-            (_started!.Id.ToString(), _started.Members.Count, _started.Self.Peer.Host, _started.Self.Http!.Host)
+            ("n3", 3, host, announced),
+            (_started!.Id.ToString(), _started.Members.Count, _started.Self.Peer.Host, $"{_started.Self.Http} {_started.Self.Redis}")
         );
         Assert.Equal(new PrefixPolicy("", ConflictPolicy.Replace), Assert.Single(_started.Policies));
         Assert.Equal(64, Assert.Single(_started.Tokens).Length);
@@ -63,6 +81,7 @@ public sealed class InitCommandTests : IDisposable
         var set = manifests["StatefulSet toystore"]["spec"];
         var names = manifests["Service toystore"]["spec"];
         Assert.Equal(("toystore", "5", "Parallel"), (Text(set["serviceName"]), Text(set["replicas"]), Text(set["podManagementPolicy"])));
+        Assert.Equal("OnDelete", Text(set["updateStrategy"]["type"]));
         Assert.Equal(("None", "true"), (Text(names["clusterIP"]), Text(names["publishNotReadyAddresses"])));
         var labels = set["template"]["metadata"]["labels"];
         Assert.Equal(labels, set["selector"]["matchLabels"]);
@@ -82,6 +101,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal(volumes.Order(), ((YamlSequenceNode)container["volumeMounts"]).Select(mount => Text(mount["name"])).Order());
 
         var all = Assert.Single(Yaml("kustomization.yaml"));
+        Assert.Equal("default", Text(all["namespace"]));
         Assert.Equal(
             ["toystore.yaml", "cluster.json", "toystore.env"],
             [Text(all["resources"][0]), Text(all["configMapGenerator"][0]["files"][0]), Text(all["secretGenerator"][0]["envs"][0])]
@@ -99,6 +119,37 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal(ids, ((YamlMappingNode)compose["volumes"]).Children.Keys.Select(Text));
         Assert.Equal("127.0.0.1:8112:8101", Text(compose["services"]["nc"]["ports"][0]));
         Assert.Equal("nc", Text(compose["services"]["nc"]["command"][4]));
+    }
+
+    [Theory]
+    [InlineData("localhost", "127.0.0.1:7102:7101")]
+    [InlineData("::1", "[::1]:7102:7101")]
+    [InlineData("db.example", "7102:7101")]
+    public async Task Compose_publishes_the_ports_where_they_are_announced(string host, string port)
+    {
+        await InitAsync(0, "--for", "compose", "--announce", host);
+        Assert.Equal(port, Text(Assert.Single(Yaml("compose.yaml"))["services"]["n2"]["ports"][1]));
+    }
+
+    [Fact]
+    public async Task Each_pod_that_is_announced_outside_has_a_service_with_its_ports()
+    {
+        await InitAsync(0, "--for", "kubernetes", "--announce", "10.0.0.9");
+        Assert.Equal(
+            ["toystore-0 8101 30801 7101 30701", "toystore-1 8101 30802 7101 30702", "toystore-2 8101 30803 7101 30703"],
+            from manifest in Yaml("toystore.yaml")
+            let spec = (YamlMappingNode)manifest["spec"]
+            where spec.Children.TryGetValue("type", out var type) && Text(type) == "NodePort"
+            let ports = ((YamlSequenceNode)spec["ports"]).Select(port => $"{port["port"]} {port["nodePort"]}")
+            select $"{spec["selector"]["statefulset.kubernetes.io/pod-name"]} {string.Join(' ', ports)}"
+        );
+    }
+
+    [Fact]
+    public async Task The_systemd_unit_protects_only_the_system_so_that_backups_can_go_elsewhere()
+    {
+        await InitAsync(0, "--for", "systemd", "--hosts", "a,b,c");
+        Assert.Contains("ProtectSystem=full", File.ReadLines(In("toystore@.service")));
     }
 
     [Fact]
@@ -121,6 +172,11 @@ public sealed class InitCommandTests : IDisposable
     [InlineData("a is there 2 times", "--for", "systemd", "--hosts", "a,b,A")]
     [InlineData("Name 1 to 99 machines", "--for", "systemd", "--hosts", ",")]
     [InlineData("leave --nodes out", "--for", "systemd", "--nodes", "3")]
+    [InlineData("--announce is for kubernetes and compose", "--for", "systemd", "--hosts", "a", "--announce", "b")]
+    [InlineData("without a port", "--for", "compose", "--announce", "a:8101")]
+    [InlineData("that clients can reach", "--for", "compose", "--announce", "0.0.0.0")]
+    [InlineData("--namespace is for kubernetes", "--for", "compose", "--namespace", "a")]
+    [InlineData("lower-case letters", "--for", "kubernetes", "--namespace", "$(shop)")]
     [InlineData("--hosts is for systemd", "--for", "kubernetes", "--hosts", "a")]
     [InlineData("'0' is no number of nodes: write 1 to 99", "--for", "compose", "--nodes", "0")]
     public async Task Wrong_flags_write_nothing_and_say_what_would_be_right(string part, params string[] flags)
