@@ -3,7 +3,6 @@ using System.Text;
 using Toystore.Cli.Transfer;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Server.Http;
 
 namespace Toystore.Cli.Moving;
 
@@ -33,7 +32,7 @@ internal sealed class ClusterSink(IToystore store, TransferOptions options, Writ
             KeyPart.Page page => await AddAsync(key, page, cancellationToken),
             _ => throw new ArgumentOutOfRangeException(nameof(part)),
         };
-        if (failure is WriteOutcome.Invalid(var refusal) && refusal == Problem.Stranger.Detail)
+        if (failure is WriteOutcome.Invalid(var refusal) && OutcomeSentences.RefusesClient(refusal))
         {
             throw new MoveStoppedException(refusal, ExitCode.Usage); // each further key would be one more failed login
         }

@@ -145,7 +145,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             if (outcome is not ElementWriteOutcome.Done)
             {
                 var rest = isFirst ? "" : " The key holds only a part of the collection: import it again.";
-                tally.Failed(file, OutcomeSentences.Of(outcome.AsFailure()).Sentence + rest);
+                tally.Failed(file, ReasonOf(outcome.AsFailure()) + rest);
                 return;
             }
 
@@ -154,6 +154,12 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
 
         tally.Done(new FileInfo(path).Length);
     }
+
+    // Stops the import if every further file would be one more failed login.
+    private static string ReasonOf(WriteOutcome failure) =>
+        failure is WriteOutcome.Invalid(var problem) && OutcomeSentences.RefusesClient(problem)
+            ? throw new UsageException(problem)
+            : OutcomeSentences.Of(failure).Sentence;
 
     private IAsyncEnumerable<(Key Key, ElementReadOutcome.Page Page)> PagesAsync(
         string file,
@@ -187,7 +193,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             }
             else
             {
-                tally.Failed(file, OutcomeSentences.Of(outcome).Sentence);
+                tally.Failed(file, ReasonOf(outcome));
             }
         }
         finally
