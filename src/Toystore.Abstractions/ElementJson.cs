@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Globalization;
-using System.Text;
+using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -13,6 +13,9 @@ namespace Toystore;
 /// </summary>
 internal static class ElementJson
 {
+    private const int WriteTokensMax = 64 * ElementReadOptions.LimitMax; // an element has up to 14
+    private const int MemberNameBytesMax = 256;
+
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly string[] PageMembers = ["type", "elements", "expiresAt", "raw", "count", "next"];
 
@@ -94,7 +97,7 @@ internal static class ElementJson
 
     /// <summary>Reads the body of a write, which is a page without unknown members; null, with the problem, if it is none.</summary>
     public static ElementReadOutcome.Page? ReadWrite(ReadOnlyMemory<byte> bytes, out string problem) =>
-        Read(bytes, out problem, static root =>
+        Read(bytes, out problem, isWrite: true, read: static root =>
             root.EnumerateObject().Select(static member => member.Name).Except(PageMembers).FirstOrDefault() is { } unknown
                 ? throw new FormatException($"'{unknown}' means nothing here; a write has type, elements, expiresAt and raw.")
                 : PageOf(root)
@@ -102,14 +105,20 @@ internal static class ElementJson
 
     /// <summary>Reads the body of a removal; null, with the problem, if it is none.</summary>
     public static List<ReadOnlyMemory<byte>>? ReadNames(ReadOnlyMemory<byte> bytes, out string problem) =>
-        Read(bytes, out problem, static root => Bounded(Needed(root, "names")).Select(ReadBytes).ToList());
+        Read(bytes, out problem, isWrite: true, read: static root => Bounded(Needed(root, "names")).Select(ReadBytes).ToList());
 
     /// <summary>Reads a document with <paramref name="read"/>; null, with the problem, if it has another form.</summary>
-    public static T? Read<T>(ReadOnlyMemory<byte> bytes, out string problem, Func<JsonElement, T> read)
+    /// <remarks><paramref name="isWrite"/>: true to refuse, before it is parsed, a document that has more parts than any write.</remarks>
+    public static T? Read<T>(ReadOnlyMemory<byte> bytes, out string problem, Func<JsonElement, T> read, bool isWrite = false)
         where T : class
     {
         try
         {
+            if (isWrite)
+            {
+                CheckTokens(bytes.Span);
+            }
+
             using var document = JsonDocument.Parse(bytes);
             problem = "";
             return read(document.RootElement);
@@ -125,7 +134,7 @@ internal static class ElementJson
     public static ReadOnlyMemory<byte> ReadBytes(JsonElement bytes) =>
         bytes.ValueKind switch
         {
-            JsonValueKind.String => Encoding.UTF8.GetBytes(bytes.GetString()!),
+            JsonValueKind.String => Unescaped(JsonMarshal.GetRawUtf8Value(bytes)),
             JsonValueKind.Object => Needed(bytes, "base64").GetBytesFromBase64(),
             _ => throw new FormatException("A name or a value is a string, or an object with 'base64'."),
         };
@@ -137,6 +146,33 @@ internal static class ElementJson
     /// <summary>Returns a member that an object must have, within <see cref="Read"/>.</summary>
     public static JsonElement Needed(JsonElement parent, string name) =>
         Given(parent, name) ?? throw new FormatException($"'{name}' is missing.");
+
+    // A parsed document takes 12 bytes for each token, which may be one byte long.
+    private static void CheckTokens(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new Utf8JsonReader(bytes);
+        for (var tokens = 0; reader.Read(); tokens++)
+        {
+            if (tokens == WriteTokensMax)
+            {
+                throw new FormatException($"A write has 1 to {ElementReadOptions.LimitMax} elements; this one has far more parts.");
+            }
+
+            if (reader.TokenType == JsonTokenType.PropertyName && reader.ValueSpan.Length > MemberNameBytesMax)
+            {
+                throw new FormatException($"No member of a write has a name of {reader.ValueSpan.Length} bytes.");
+            }
+        }
+    }
+
+    // Does without a string, which would take twice the memory of the bytes.
+    private static ReadOnlyMemory<byte> Unescaped(ReadOnlySpan<byte> quoted)
+    {
+        var reader = new Utf8JsonReader(quoted);
+        var bytes = new byte[quoted.Length - 2];
+        reader.Read();
+        return bytes.AsMemory(0, reader.CopyString(bytes));
+    }
 
     private static ElementReadOutcome.Page PageOf(JsonElement root)
     {

@@ -8,7 +8,7 @@ namespace Toystore.Server.Http;
 /// <summary>
 /// The routes <c>/v1/backup</c> and below: the node's own backups, and the calls of <c>toystore backup</c> and <c>restore</c>.
 /// </summary>
-internal sealed class BackupRoutes(GuardedBackup backup)
+internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
 {
     private const int QuestionBytesMax = 64 << 10;
     private const int EntriesBytesMax = 300 << 20; // a key with all its concurrent values
@@ -75,6 +75,16 @@ internal sealed class BackupRoutes(GuardedBackup backup)
     private async ValueTask RestoreAsync(HttpContext context)
     {
         await backup.RequireRestoreAsync();
+        using var place = await rooms.Writes.TakeAsync(
+            await RequestBody.BytesAsync(context, EntriesBytesMax),
+            cancellationToken: context.RequestAborted
+        );
+        if (!place.IsThere)
+        {
+            await Answer.Problem(context, Problem.NoRoomForBody);
+            return;
+        }
+
         var body = await ReadAsync(context, EntriesBytesMax);
         await Task.Yield(); // leaves this thread to its sockets
         var answer = await backup.RestoreAsync(EntryCodec.Unpack(body, BackupWire.Default.RestoreBatch), context.RequestAborted);

@@ -130,7 +130,7 @@ internal sealed class HttpDoor(
 
         if (path.StartsWith("backup", StringComparison.Ordinal) && cluster.Node is { } node)
         {
-            return new BackupRoutes(new GuardedBackup(node.Backup, caller)).HandleAsync(context, path[6..].ToString());
+            return new BackupRoutes(new GuardedBackup(node.Backup, caller), rooms).HandleAsync(context, path[6..].ToString());
         }
 
         var guarded = new GuardedCluster(cluster, caller);

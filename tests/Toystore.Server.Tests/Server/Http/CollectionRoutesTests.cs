@@ -38,6 +38,22 @@ public sealed class CollectionRoutesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("""{"type":"set","elements":[#0]}""", "0,", "far more parts")]
+    [InlineData("""{"type":"set","elements":[{"name":"a","fields":[#{}]}]}""", "{},", "far more parts")]
+    [InlineData("""{"#":0}""", "a", "a name of 1000000 bytes")]
+    public void A_body_that_no_write_can_have_is_refused_before_it_is_parsed(string form, string repeated, string said)
+    {
+        var body = Encoding.ASCII.GetBytes(
+            form.Replace("#", string.Concat(Enumerable.Repeat(repeated, 1_000_000)), StringComparison.Ordinal)
+        );
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Null(ElementJson.ReadWrite(body, out var ofWrite));
+        Assert.Null(ElementJson.ReadNames(body, out var ofRemoval));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 500_000);
+        Assert.All([ofWrite, ofRemoval], problem => Assert.Contains(said, problem, StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("POST", "", "[]", "JSON cannot be read")]
     [InlineData("POST", "", "{", "JSON cannot be read")]
     [InlineData("POST", "", """{"type":"map","elements":[]}""", "one of hash")]
