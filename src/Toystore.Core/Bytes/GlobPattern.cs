@@ -11,15 +11,27 @@ internal static class GlobPattern
     /// </summary>
     public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {
+        var stepsLeft = long.MaxValue;
+        return Matches(pattern, text, ref stepsLeft) == true;
+    }
+
+    /// <summary>
+    /// True if the pattern matches all of <paramref name="text"/>; null if <paramref name="stepsLeft"/> runs out before. A step is one look
+    /// at a byte of the pattern.
+    /// </summary>
+    public static bool? Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text, ref long stepsLeft)
+    {
         // Only the last star has to be tried again with one byte more: it can take whatever an earlier one could take instead.
         var afterStar = pattern;
         var retry = text;
         var hasStar = false;
-        while (true)
+        while (stepsLeft > 0)
         {
+            var before = pattern.Length;
             if (pattern is [(byte)'*', ..])
             {
                 pattern = pattern.TrimStart((byte)'*');
+                stepsLeft -= before - pattern.Length;
                 afterStar = pattern;
                 retry = text;
                 hasStar = true;
@@ -31,7 +43,9 @@ internal static class GlobPattern
                 return pattern.IsEmpty;
             }
 
-            if (!pattern.IsEmpty && TakesOne(ref pattern, text[0]))
+            var isTaken = !pattern.IsEmpty && TakesOne(ref pattern, text[0]);
+            stepsLeft -= before - pattern.Length;
+            if (isTaken)
             {
                 text = text[1..];
                 continue;
@@ -46,6 +60,8 @@ internal static class GlobPattern
             text = retry;
             pattern = afterStar;
         }
+
+        return null;
     }
 
     /// <summary>Returns the bytes that every match begins with.</summary>

@@ -13,7 +13,10 @@ internal static class BitCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            Steps("setbit", 4, Set),
+            Steps("setbit", 4, Set) with
+            {
+                PadsTo = static request => request.TryInteger(2, out var offset) ? offset / 8 : 0,
+            },
             Reads("getbit", 3, Get),
             Reads("bitcount", -2, Count),
             Reads("bitpos", -3, Position),
@@ -193,6 +196,7 @@ internal static class BitCommands
         Array.Fill(result, operation is "AND" or "NOT" ? byte.MaxValue : byte.MinValue);
         foreach (var source in sources)
         {
+            keys.Spend(result.Length);
             Fold(result, source.Span, operation == "NOT" ? 'X' : operation[0]);
         }
 

@@ -25,6 +25,7 @@ internal static class BitFieldCommand
             {
                 IsStep = Writes,
                 OnlyReads = static request => !Writes(request),
+                PadsTo = PadsTo,
             },
             Reads("bitfield_ro", -2, static (keys, request) => Run(keys, request, mayWrite: false)),
         ];
@@ -32,10 +33,25 @@ internal static class BitFieldCommand
     private static bool Writes(Words request) =>
         Enumerable.Range(2, request.Count - 2).Any(index => request.Is(index, "SET"u8) || request.Is(index, "INCRBY"u8));
 
+    private static long PadsTo(Words request)
+    {
+        try
+        {
+            return EndOfWrites(Read(request)) / 8;
+        }
+        catch (CommandException)
+        {
+            return 0; // the run reports the mistake, and writes nothing
+        }
+    }
+
+    private static long EndOfWrites(List<Operation> operations) =>
+        operations.Select(static each => each.Verb == Verb.Get ? 0 : each.Field.End).DefaultIfEmpty().Max();
+
     private static Reply Run(Keyspace keys, Words request, bool mayWrite)
     {
         var operations = Read(request);
-        var bits = operations.Select(static each => each.Verb == Verb.Get ? 0 : each.Field.End).DefaultIfEmpty().Max();
+        var bits = EndOfWrites(operations);
         if (bits > 0 && !mayWrite)
         {
             return new Reply.Error("ERR BITFIELD_RO only supports the GET subcommand");

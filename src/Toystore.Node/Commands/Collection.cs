@@ -8,7 +8,9 @@ namespace Toystore.Node.Commands;
 /// </summary>
 internal sealed class Collection(KeyType type)
 {
-    private const int BytesOfElement = 130; // two objects, and an entry of the table
+    /// <summary>The memory of an element beside its content, in bytes: two objects, and an entry of the table.</summary>
+    public const int BytesOfElement = 130;
+
     private const int BytesOfRank = 48;
 
     private readonly HashSet<Element> _elements = new(NameComparer.Instance);

@@ -39,7 +39,7 @@ internal sealed class Element
     /// <summary>The score of a sorted set's member, whose value is <see cref="ValueOf"/> that.</summary>
     public double Score => BinaryPrimitives.ReadDoubleLittleEndian(_bytes.AsSpan(_nameLength));
 
-    /// <summary>The position in a scan: 63 bits of a hash of the name, the same at every node.</summary>
+    /// <summary>The position in a scan (<see cref="ScanCursor"/>): 63 bits of a hash of the name, the same at every node.</summary>
     public ulong Cursor => XxHash3.HashToUInt64(_bytes.AsSpan(0, _nameLength)) >> 1;
 
     /// <summary>The sum of the stamps of the element's stored versions; 0 while it is not stored. Commands have no use for it.</summary>

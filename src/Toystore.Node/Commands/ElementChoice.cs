@@ -1,6 +1,3 @@
-using System.Globalization;
-using Toystore.Core.Bytes;
-
 namespace Toystore.Node.Commands;
 
 /// <summary>Chooses some elements of a hash, a set or a sorted set: the next ones of a scan, or random ones.</summary>
@@ -16,22 +13,19 @@ internal static class ElementChoice
     /// </summary>
     public static Reply Scan(Keyspace keys, Words request, KeyType type, Func<IEnumerable<Element>, IEnumerable<Reply>> show)
     {
-        if (!ulong.TryParse(request.Word(2), out var cursor))
-        {
-            return new Reply.Error("ERR invalid cursor");
-        }
-
+        var cursor = ScanCursor.Parse(request.Word(2));
         if (keys.Find(request.Key(1), type) is not { } collection)
         {
-            return Reply.Of([Reply.Of("0"), Reply.Array.Empty]);
+            return default(ScanCursor).ReplyWith(Reply.Array.Empty);
         }
 
         var (pattern, count) = ReadOptions(request);
-        var (page, next) = cursor == 0 && collection.Count <= WholeMax ? (collection.All, 0) : Page(collection.ByCursor, cursor, count);
-        return Reply.Of([
-            Reply.Of(next.ToString(CultureInfo.InvariantCulture)),
-            Reply.Of(show(page.Where(element => pattern is not { } glob || GlobPattern.Matches(glob.Span, element.Name.Span)))),
-        ]);
+        var (page, next) =
+            cursor == default && collection.Count <= WholeMax ? (collection.All, default) : Page(collection.ByCursor, cursor, count);
+        var matcher = new NameMatcher();
+        var matching = keys.Spending(page, looksEach: 1)
+            .Where(element => pattern is not { } glob || matcher.Matches(glob.Span, element.Name.Span));
+        return next.ReplyWith(Reply.Of(show(matching)));
     }
 
     /// <summary>Returns the count of a command that draws elements.</summary>
@@ -39,19 +33,25 @@ internal static class ElementChoice
     public static long DrawsOf(Words request, int index) =>
         request.Integer(index) is >= -DrawsMax and var count ? count : throw new CommandException("ERR value is out of range");
 
-    /// <summary>Draws so many different elements, or all; for a negative count that many, of which some may be the same.</summary>
-    public static List<Element> Draw(Keyspace keys, Collection? collection, long count)
+    /// <summary>
+    /// Draws so many different elements, or all; for a negative count that many, of which some may be the same.
+    /// <paramref name="itemsEach"/>: the number of items that the reply has for each.
+    /// </summary>
+    /// <exception cref="CommandException">The reply would be too large, or the time is up.</exception>
+    public static List<Element> Draw(Keyspace keys, Collection? collection, long count, int itemsEach = 1)
     {
         if (collection is null || count >= collection.Count)
         {
             return [.. collection?.All ?? []];
         }
 
+        keys.ReplyLimit.Reserve(Math.Max(0, -count) * itemsEach);
         var order = collection.ByCursor;
         var drawn = new List<Element>();
         var moved = new Dictionary<int, int>(); // a shuffle of the ranks, of which only the changed places are kept
         for (var at = 0; at < Math.Abs(count); at++)
         {
+            keys.Spend();
             var place = count < 0 ? keys.Draws.Below(order.Count) : at + keys.Draws.Below(order.Count - at);
             drawn.Add(order[moved.GetValueOrDefault(place, place)]);
             if (count > 0)
@@ -82,15 +82,15 @@ internal static class ElementChoice
     }
 
     // Elements with the same cursor stay on one page.
-    private static (IEnumerable<Element> Page, ulong Next) Page(ElementOrder order, ulong cursor, long count)
+    private static (IEnumerable<Element> Page, ScanCursor Next) Page(ElementOrder order, ScanCursor cursor, long count)
     {
-        var first = order.CountWhile(element => element.Cursor < cursor);
+        var first = order.CountWhile(element => element.Cursor < cursor.Position);
         var end = first + (int)Math.Min(count, order.Count - first);
-        while (end < order.Count && order[end].Cursor == order[end - 1].Cursor)
+        while (end < order.Count && cursor.Of(order[end]) == cursor.Of(order[end - 1]))
         {
             end++;
         }
 
-        return (order.Range(first, end), end < order.Count ? order[end].Cursor : 0);
+        return (order.Range(first, end), end < order.Count ? cursor.Of(order[end]) : default);
     }
 }

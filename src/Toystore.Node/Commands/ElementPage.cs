@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Text;
 using Toystore.Core;
+using Toystore.Node.Commands.Streams;
 
 namespace Toystore.Node.Commands;
 
@@ -39,25 +40,26 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
     /// <exception cref="CommandException">The cursor is none.</exception>
     public static ElementPage OfEntries(Keyspace keys, Key key, ReadOnlyMemory<byte> id, int limit, bool isOne)
     {
-        var count = ((Reply.Integer)keys.Run(Words.Of("xlen", key))).Value;
-        var text = Encoding.Latin1.GetString(id.Span);
+        var stream = StoredStream.Find(keys, key)!;
+        var isId = StreamId.TryParse(id.Span, out var given);
         if (isOne)
         {
-            return new(count, [.. Range(text, text, 1)?.Where(entry => IdOf(entry) == text) ?? []], null);
+            var isExact = isId && Ascii.Equals(id.Span, given.ToString());
+            return new(stream.Entries.Count, [.. (isExact ? stream.Page(given, given, 1) : []).Select(stream.ReplyOf)], null);
         }
 
-        var entries = Range(id.IsEmpty ? "-" : $"({text}", "+", limit) ?? throw NoCursor();
-        var end = Fitting(entries.Count, index => BytesOf(entries[index]));
-        while (end < entries.Count && IdOf(entries[end]) == IdOf(entries[end - 1]))
+        var entries =
+            id.IsEmpty ? stream.Page(StreamId.Min, StreamId.Max, limit)
+            : isId ? stream.After(given, limit)
+            : throw NoCursor();
+        var end = Fitting(entries.Count, index => entries[index].Length);
+        while (end < entries.Count && StoredStream.IdOf(entries[end]) == StoredStream.IdOf(entries[end - 1]))
         {
             end++;
         }
 
-        var last = end > 0 ? IdOf(entries[end - 1]) : null;
-        return new(count, [.. entries.Take(end)], last is not null && Range($"({last}", "+", 1) is { Count: > 0 } ? last : null);
-
-        IReadOnlyList<Reply>? Range(string from, string to, int most) =>
-            (keys.Run(Words.Of("xrange", key, from, to, "COUNT", most)) as Reply.Array)?.Items;
+        var last = end > 0 ? StoredStream.IdOf(entries[end - 1]) : stream.TopId;
+        return new(stream.Entries.Count, [.. entries.Take(end).Select(stream.ReplyOf)], last < stream.TopId ? last.ToString() : null);
     }
 
     private static int Fitting(int most, Func<int, long> bytesAt)
@@ -104,10 +106,6 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
                 ? element
                 : new(element.Name.Span[..NameBytesMax], element.Value.Span[..Math.Min(element.Value.Length, sizeof(double))]);
     }
-
-    private static string IdOf(Reply entry) => Encoding.ASCII.GetString(((Reply.Bulk)((Reply.Array)entry).Items[0]).Bytes.Span);
-
-    private static long BytesOf(Reply reply) => reply is Reply.Array(var items) ? items.Sum(BytesOf) : ((Reply.Bulk)reply).Bytes.Length;
 
     private static CommandException NoCursor() => new($"ERR {ElementRules.NoCursor}");
 }

@@ -72,7 +72,7 @@ internal static class GeoCommands
         return Reply.Of(
             Enumerable
                 .Range(2, request.Count - 2)
-                .Select(index => set?.Find(request.Word(index)) is { } member ? show(GeoPoint.Of(member)) : missing)
+                .Select(index => set?.Find(request.Word(index)) is { } member ? keys.ReplyLimit.Admit(show(GeoPoint.Of(member))) : missing)
         );
     }
 

@@ -97,7 +97,7 @@ internal sealed class GeoSearch
 
         return _target is { } target
             ? SortedSetCommands.Store(keys, _request.Key(target), [.. Find().Select(Stored)])
-            : Reply.Of(Find().Select(Shown));
+            : Reply.Of(Find().Select(Shown).Select(keys.ReplyLimit.Admit));
     }
 
     // Returns the number of the option's arguments.

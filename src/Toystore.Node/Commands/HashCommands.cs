@@ -113,7 +113,7 @@ internal static class HashCommands
             return Errors.Syntax;
         }
 
-        var drawn = ElementChoice.Draw(keys, Find(keys, request), count);
+        var drawn = ElementChoice.Draw(keys, Find(keys, request), count, itemsEach: request.Count == 4 ? 2 : 1);
         return request.Count == 4 ? new Reply.Pairs(NamesAndValues(drawn)) : Reply.Of(SetCommands.Names(drawn));
     }
 }

@@ -51,6 +51,7 @@ internal static class HyperLogLogCommands
         {
             if (Find(keys, request.Key(index)) is { } bytes)
             {
+                keys.Spend(union.Registers.Length);
                 HyperLogLogFormat.MergeInto(union.Registers, bytes.Span);
                 isDense |= HyperLogLogFormat.IsDense(bytes.Span);
             }

@@ -98,6 +98,8 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         var mark = _journal.Count;
         try
         {
+            CheckTime();
+            ReplyLimit.Reset();
             return StoreCommands.Find(request.Word(0)) switch
             {
                 null => Errors.Unknown(request),
@@ -112,13 +114,21 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
     }
 
-    /// <summary>Runs the commands of a transaction, and returns their replies.</summary>
+    /// <summary>Runs the commands of a transaction, and returns their replies; an error, with all undone, if it exceeds a limit.</summary>
     public Reply RunAll(IReadOnlyList<Words> requests)
     {
         var (replies, mark) = (new Reply[requests.Count], _journal.Count);
+        var (limit, addedBefore) = (new ReplyLimit(limits.ReplyBytesMax), AddedBytes);
         for (var index = 0; index < replies.Length; index++)
         {
-            replies[index] = Run(requests[index]);
+            var excess = ExcessOf(limit, AddedBytes - addedBefore);
+            replies[index] = excess ?? limit.Count(Run(requests[index]));
+            if (excess is not null || ReferenceEquals(replies[index], TimeIsUp))
+            {
+                UndoTo(mark);
+                return replies[index];
+            }
+
             JoinLast(mark);
         }
 
@@ -284,6 +294,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
         Note(open, new Change.OfKey(open, open.Content));
         ReplacedBytes += BytesOf(open.Content);
+        AddedBytes += Math.Max(0, BytesOf(content) - BytesOf(open.Content));
         open.Content = content.ExpiresAt <= now ? default : content;
     }
 
@@ -303,6 +314,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             }
 
             Note(key, new Change.OfElement(key, changed, before, after));
+            AddedBytes += after is null ? 0 : Collection.BytesOfElement + after.Length;
         };
 
     private void Note(OpenKey key, Change change)
@@ -315,7 +327,14 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 /// <summary>The bounds of a keyspace.</summary>
 /// <param name="ValueBytesMax">The length of the longest string, and of the longest element, in bytes.</param>
 /// <param name="CollectionBytesMax">The memory from which on a collection does not grow, in bytes.</param>
-internal sealed record KeyspaceLimits(int ValueBytesMax, long CollectionBytesMax);
+internal sealed record KeyspaceLimits(int ValueBytesMax, long CollectionBytesMax)
+{
+    /// <summary>The memory of one reply, in bytes (see <see cref="ReplyLimit"/>).</summary>
+    public long ReplyBytesMax { get; init; } = ReplyLimit.BytesMaxOfProcess;
+
+    /// <summary>The memory that the writes of one transaction may add, in bytes.</summary>
+    public long TransactionBytesMax => Math.Max(CollectionBytesMax, ReplyBytesMax);
+}
 
 /// <summary>An entry in the journal of a keyspace.</summary>
 internal abstract record Change

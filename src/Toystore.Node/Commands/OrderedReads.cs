@@ -17,40 +17,15 @@ internal sealed class OrderedReads(int count, Func<int, ValueTask<Reply>> read)
     private readonly Queue<Task<Reply>> _underway = new();
     private int _begun;
     private int _atOnce = AtOnceFirst;
-    private int _longest;
+    private long _longest;
 
     /// <summary>
     /// Returns an array of all values if it is small enough, and otherwise a <see cref="Reply.Long"/>, which gets the remaining values from
     /// this object. Returns the error instead if a read fails before that.
     /// </summary>
-    public ValueTask<Reply> ReplyAsync() => ReplyAsync([], BytesMax);
-
-    /// <summary>Returns an array of all values whatever its size, beginning with those that were returned before.</summary>
-    public ValueTask<Reply> WholeAsync(IReadOnlyList<Reply> first) => ReplyAsync([.. first], long.MaxValue);
-
-    /// <summary>Returns the next value. There must be one left.</summary>
-    public async ValueTask<Reply> NextAsync()
+    public async ValueTask<Reply> ReplyAsync()
     {
-        for (; _begun < count && _underway.Count < _atOnce; _begun++)
-        {
-            _underway.Enqueue(read(_begun).AsTask());
-        }
-
-        var value = await _underway.Dequeue();
-        _longest = Math.Max(_longest, LengthOf(value));
-        _atOnce = Math.Clamp(BytesMax / Math.Max(1, _longest), 1, AtOnceMax);
-        return value;
-    }
-
-    /// <summary>Starts no more reads, and waits for those in progress, whether they succeed or fail.</summary>
-    public async ValueTask EndAsync()
-    {
-        _begun = count;
-        await Task.WhenAny(Task.WhenAll(_underway));
-    }
-
-    private async ValueTask<Reply> ReplyAsync(List<Reply> values, long bytesMax)
-    {
+        var values = new List<Reply>();
         for (var bytes = 0L; values.Count < count; )
         {
             var value = await NextAsync();
@@ -61,8 +36,8 @@ internal sealed class OrderedReads(int count, Func<int, ValueTask<Reply>> read)
             }
 
             values.Add(value);
-            bytes += LengthOf(value);
-            if (bytes > bytesMax)
+            bytes += value is Reply.Bulk(var its) ? its.Length : 0;
+            if (bytes > BytesMax)
             {
                 return new Reply.Long(count, values, this);
             }
@@ -71,5 +46,47 @@ internal sealed class OrderedReads(int count, Func<int, ValueTask<Reply>> read)
         return new Reply.Array(values);
     }
 
-    private static int LengthOf(Reply value) => value is Reply.Bulk(var bytes) ? bytes.Length : 0;
+    /// <summary>
+    /// Returns an array of all values, beginning with those that were returned before. Returns an error instead if a read fails, or if the
+    /// values exceed the <see cref="ReplyLimit"/> before the last one.
+    /// </summary>
+    public async ValueTask<Reply> WholeAsync(IReadOnlyList<Reply> first, ReplyLimit? limit = null)
+    {
+        limit ??= new ReplyLimit();
+        var values = first.Select(limit.Count).ToList();
+        while (values.Count < count)
+        {
+            var value = limit.IsExceeded ? limit.Refusal : limit.Count(await NextAsync());
+            if (value is Reply.Error)
+            {
+                await EndAsync();
+                return value;
+            }
+
+            values.Add(value);
+        }
+
+        return new Reply.Array(values);
+    }
+
+    /// <summary>Returns the next value. There must be one left.</summary>
+    public async ValueTask<Reply> NextAsync()
+    {
+        for (; _begun < count && _underway.Count < _atOnce; _begun++)
+        {
+            _underway.Enqueue(read(_begun).AsTask());
+        }
+
+        var value = await _underway.Dequeue();
+        _longest = Math.Max(_longest, value is Reply.Bulk(var bytes) ? bytes.Length : ReplyLimit.MemoryOf(value));
+        _atOnce = (int)Math.Clamp(BytesMax / Math.Max(1, _longest), 1, AtOnceMax);
+        return value;
+    }
+
+    /// <summary>Starts no more reads, and waits for those in progress, whether they succeed or fail.</summary>
+    public async ValueTask EndAsync()
+    {
+        _begun = count;
+        await Task.WhenAny(Task.WhenAll(_underway));
+    }
 }

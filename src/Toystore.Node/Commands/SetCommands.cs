@@ -7,7 +7,7 @@ internal static class SetCommands
 {
     private const int SortedMax = 512;
 
-    private delegate IEnumerable<Element> Combination(List<Collection?> sets);
+    private delegate IEnumerable<Element> Combination(Keyspace keys, List<Collection?> sets);
 
     public static IEnumerable<StoreCommand> All =>
         [
@@ -129,11 +129,13 @@ internal static class SetCommands
 
     private static IEnumerable<StoreCommand> Combining(string name, Combination combine) =>
         [
-            Reads(name, -2, (keys, request) => Members([.. combine(Sets(keys, request, 1, request.Count))])) with
+            Reads(name, -2, (keys, request) => Members([.. combine(keys, Sets(keys, request, 1, request.Count))])) with
             {
                 KeyLast = -1,
             },
-            Merges($"{name}store", -3, (keys, request) => Store(keys, request, [.. combine(Sets(keys, request, 2, request.Count))])) with
+            Merges($"{name}store", -3, (keys, request) =>
+                Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))])
+            ) with
             {
                 KeyLast = -1,
             },
@@ -142,16 +144,16 @@ internal static class SetCommands
     private static List<Collection?> Sets(Keyspace keys, Words request, int first, int end) =>
         [.. Enumerable.Range(first, end - first).Select(index => keys.Find(request.Key(index), KeyType.Set))];
 
-    private static IEnumerable<Element> Union(List<Collection?> sets) =>
-        sets.SelectMany(static set => set?.All ?? []).Distinct(Collection.NameComparer.Instance);
+    private static IEnumerable<Element> Union(Keyspace keys, List<Collection?> sets) =>
+        sets.SelectMany(set => keys.Spending(set?.All ?? [], looksEach: 1)).Distinct(Collection.NameComparer.Instance);
 
-    private static IEnumerable<Element> Intersection(List<Collection?> sets) =>
-        (sets.MinBy(static set => set?.Count ?? 0)?.All ?? []).Where(member =>
-            sets.TrueForAll(set => set!.Find(member.Name.Span) is not null)
-        );
+    private static IEnumerable<Element> Intersection(Keyspace keys, List<Collection?> sets) =>
+        keys.Spending(sets.MinBy(static set => set?.Count ?? 0)?.All ?? [], looksEach: sets.Count)
+            .Where(member => sets.TrueForAll(set => set!.Find(member.Name.Span) is not null));
 
-    private static IEnumerable<Element> Difference(List<Collection?> sets) =>
-        (sets[0]?.All ?? []).Where(member => sets.Skip(1).All(set => set?.Find(member.Name.Span) is null));
+    private static IEnumerable<Element> Difference(Keyspace keys, List<Collection?> sets) =>
+        keys.Spending(sets[0]?.All ?? [], looksEach: sets.Count)
+            .Where(member => sets.Skip(1).All(set => set?.Find(member.Name.Span) is null));
 
     private static Reply Store(Keyspace keys, Words request, List<Element> members)
     {
@@ -178,7 +180,7 @@ internal static class SetCommands
         }
 
         return Reply.Of(
-            Intersection(Sets(keys, request, 2, end)).Take(limit is > 0 and < int.MaxValue ? (int)limit : int.MaxValue).Count()
+            Intersection(keys, Sets(keys, request, 2, end)).Take(limit is > 0 and < int.MaxValue ? (int)limit : int.MaxValue).Count()
         );
     }
 }

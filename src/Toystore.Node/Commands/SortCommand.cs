@@ -9,6 +9,8 @@ namespace Toystore.Node.Commands;
 /// </summary>
 internal static class SortCommand
 {
+    private const int BytesOfKey = 400; // of memory, for a key that a pattern names, while it is fetched and open
+
     public static IEnumerable<StoreCommand> All =>
         [
             Reads("sort_ro", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: false))) with
@@ -85,13 +87,26 @@ internal static class SortCommand
             !query.KeepsOrder ? Sorted(keys, items, query)
             : query.IsDescending ? Enumerable.Reverse(items)
             : items;
-        var page = ordered.Skip(query.Offset).Take(query.Count).ToList();
+        var page = PageOf(ordered, query);
 
         // The keys of GET are asked for after LIMIT, so that a page of a long list does not open a key for each of its items.
         var gets = query.Gets.Count > 0 ? query.Gets : [Pattern.Item];
-        keys.Need([.. page.SelectMany(item => gets.Select(pattern => pattern.KeyOf(item))).OfType<Key>()]);
+        keys.ReplyLimit.Reserve((long)page.Count * query.Gets.Count);
+        Open(keys, page, gets);
         var values = page.SelectMany(item => gets.Select(pattern => pattern.ValueOf(keys, item))).ToList();
         return query.Target is { } target ? Store(keys, target, values) : Reply.Of(values.Select(Reply.OrNull));
+    }
+
+    private static List<ReadOnlyMemory<byte>> PageOf(IEnumerable<ReadOnlyMemory<byte>> ordered, Query query)
+    {
+        try
+        {
+            return [.. ordered.Skip(query.Offset).Take(query.Count)];
+        }
+        catch (InvalidOperationException wrapped) when (wrapped.InnerException is CommandException end)
+        {
+            throw new CommandException(end.Reply); // .NET's sort wraps what a comparison throws
+        }
     }
 
     // A set has no order of its own. That of its names makes the result the same at every node.
@@ -107,13 +122,41 @@ internal static class SortCommand
 
     private static IEnumerable<ReadOnlyMemory<byte>> Sorted(Keyspace keys, List<ReadOnlyMemory<byte>> items, Query query)
     {
-        keys.Need([.. items.Select(query.By.KeyOf).OfType<Key>()]);
+        Open(keys, items, [query.By]);
         var weighed = items.ConvertAll(item =>
         {
             var weight = query.By.ValueOf(keys, item);
+            keys.Spend(weight.GetValueOrDefault().Length);
             return query.IsAlphabetic ? new Weighed(item, 0, weight) : new Weighed(item, NumberOf(weight.GetValueOrDefault().Span), item);
         });
-        return (query.IsDescending ? weighed.OrderDescending() : weighed.Order()).Select(static each => each.Item);
+        var order = Comparer<Weighed>.Create(
+            (x, y) =>
+            {
+                keys.Spend(x.Text.GetValueOrDefault().Length);
+                return x.CompareTo(y);
+            }
+        );
+        return (query.IsDescending ? weighed.OrderDescending(order) : weighed.Order(order)).Select(static each => each.Item);
+    }
+
+    // Asks for all keys that patterns name at once.
+    private static void Open(Keyspace keys, List<ReadOnlyMemory<byte>> items, List<Pattern> patterns)
+    {
+        var (seen, named) = (new HashSet<Key>(), new List<Key>());
+        foreach (var item in items)
+        {
+            foreach (var pattern in patterns)
+            {
+                keys.Spend(pattern.Length);
+                if (pattern.KeyOf(item) is { } key && seen.Add(key))
+                {
+                    keys.ReplyLimit.Reserve(items: 0, BytesOfKey + key.Length);
+                    named.Add(key);
+                }
+            }
+        }
+
+        keys.Need([.. named]);
     }
 
     private static double NumberOf(ReadOnlySpan<byte> weight) =>
@@ -183,8 +226,12 @@ internal static class SortCommand
 
         public static Pattern Item { get; } = new("#"u8.ToArray());
 
+        public int Length => _key.Length + _field.Length;
+
         public Key? KeyOf(ReadOnlyMemory<byte> item) =>
-            _star >= 0 && Key.TryCreate((byte[])[.. _key.Span[.._star], .. item.Span, .. _key.Span[(_star + 1)..]], out var key)
+            _star >= 0
+            && _key.Length - 1 + item.Length <= Key.BytesMax
+            && Key.TryCreate((byte[])[.. _key.Span[.._star], .. item.Span, .. _key.Span[(_star + 1)..]], out var key)
                 ? key
                 : default(Key?);
 
@@ -196,6 +243,7 @@ internal static class SortCommand
                 return item;
             }
 
+            keys.Spend(Length);
             var content = KeyOf(item) is { } key ? keys[key].Content : default;
             return _field.IsEmpty
                 ? content.String?.Bytes

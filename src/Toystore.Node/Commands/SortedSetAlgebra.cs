@@ -57,13 +57,13 @@ internal static class SortedSetAlgebra
     {
         var query = Read(keys, request, counted: 1, Options.Limit);
         return Reply.Of(
-            Common(query.SmallestFirst()).Take(query.Limit is > 0 and < int.MaxValue ? (int)query.Limit : int.MaxValue).Count()
+            Common(keys, query.SmallestFirst()).Take(query.Limit is > 0 and < int.MaxValue ? (int)query.Limit : int.MaxValue).Count()
         );
     }
 
     private static Query Read(Keyspace keys, Words request, int counted, Options options)
     {
-        var query = new Query(ReadInputs(keys, request, counted), Sum);
+        var query = new Query(keys, ReadInputs(keys, request, counted), Sum);
         for (var index = counted + query.Inputs.Length + 1; index < request.Count; index++)
         {
             var following = request.Count - index - 1;
@@ -127,7 +127,7 @@ internal static class SortedSetAlgebra
         var scores = new Dictionary<Element, double>(Collection.NameComparer.Instance);
         foreach (var input in query.SmallestFirst())
         {
-            foreach (var member in input.Members)
+            foreach (var member in query.Keys.Spending(input.Members, looksEach: 1))
             {
                 var score = OrZero(input.ScoreOf(member));
                 scores[member] = scores.TryGetValue(member, out var before) ? query.Aggregate(before, score) : score;
@@ -140,20 +140,21 @@ internal static class SortedSetAlgebra
     private static IEnumerable<Element> Intersection(Query query)
     {
         var inputs = query.SmallestFirst();
-        foreach (var member in Common(inputs))
+        foreach (var member in Common(query.Keys, inputs))
         {
             var scores = inputs.Skip(1).Select(input => input.ScoreOf(input.Find(member)!));
             yield return Scored(member, scores.Aggregate(OrZero(inputs[0].ScoreOf(member)), query.Aggregate));
         }
     }
 
-    private static IEnumerable<Element> Common(List<Input> inputs) =>
-        inputs[0].Members.Where(member => inputs.TrueForAll(input => input.Find(member) is not null));
+    private static IEnumerable<Element> Common(Keyspace keys, List<Input> inputs) =>
+        keys.Spending(inputs[0].Members, looksEach: inputs.Count)
+            .Where(member => inputs.TrueForAll(input => input.Find(member) is not null));
 
     private static IEnumerable<Element> Difference(Query query) =>
         query
-            .Inputs[0]
-            .Members.Where(member => query.Inputs.Skip(1).All(input => input.Find(member) is null))
+            .Keys.Spending(query.Inputs[0].Members, looksEach: query.Inputs.Length)
+            .Where(member => query.Inputs.Skip(1).All(input => input.Find(member) is null))
             .Select(member => Scored(member, query.Inputs[0].ScoreOf(member)));
 
     private static Element Scored(Element member, double score) => new(member.Name.Span, Element.ValueOf(score));
@@ -169,7 +170,13 @@ internal static class SortedSetAlgebra
     }
 
     /// <summary>The inputs and the options of a request.</summary>
-    private sealed record Query(Input[] Inputs, Func<double, double, double> Aggregate, bool WithScores = false, long Limit = 0)
+    private sealed record Query(
+        Keyspace Keys,
+        Input[] Inputs,
+        Func<double, double, double> Aggregate,
+        bool WithScores = false,
+        long Limit = 0
+    )
     {
         // Sums are rounded after each addend, so they are those of Redis only if the addends come in its order.
         public List<Input> SmallestFirst() => [.. Inputs.OrderBy(static input => input.Members.Count)];

@@ -142,8 +142,9 @@ internal static class SortedSetCommands
         }
 
         var count = ElementChoice.DrawsOf(request, 2);
-        return request.Count > 4 || (request.Count == 4 && !request.Is(3, "WITHSCORES"u8))
+        var withScores = request.Count == 4;
+        return request.Count > 4 || (withScores && !request.Is(3, "WITHSCORES"u8))
             ? Errors.Syntax
-            : Members(ElementChoice.Draw(keys, Find(keys, request), count), withScores: request.Count == 4);
+            : Members(ElementChoice.Draw(keys, Find(keys, request), count, itemsEach: withScores ? 2 : 1), withScores);
     }
 }

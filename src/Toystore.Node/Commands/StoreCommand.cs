@@ -43,6 +43,12 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, int>? FindTarget { get; init; }
 
+    /// <summary>
+    /// The function that returns the length in bytes to which a request pads the string of its first key; null if none does. Must not
+    /// throw.
+    /// </summary>
+    public Func<Words, long>? PadsTo { get; init; }
+
     /// <summary>True if all keys that a request uses have to be in one slot.</summary>
     public bool IsOfOneSlot { get; init; }
 

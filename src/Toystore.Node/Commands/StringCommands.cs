@@ -29,7 +29,10 @@ internal static class StringCommands
             WritesAnywhere("getdel", 2, TakeAsync),
             WritesAnywhere("getex", -2, GetAndExpireAsync),
             WritesAnywhere("append", 3, AppendAsync),
-            WritesAnywhere("setrange", 4, OverwriteAsync),
+            WritesAnywhere("setrange", 4, OverwriteAsync) with
+            {
+                PadsTo = static request => request.TryInteger(2, out var offset) ? offset : 0,
+            },
             WritesAnywhere("mset", -3, SetManyAsync) with
             {
                 KeyLast = -1,

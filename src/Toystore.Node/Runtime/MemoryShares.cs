@@ -12,6 +12,7 @@ namespace Toystore.Node.Runtime;
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
 /// collections in use                                         1/4              154 MiB
 /// backlogs of Redis clients                                  1/4              154 MiB
+/// one Redis request, and one reply                           1/8     4 GiB    100 MiB, which is the least
 /// jobs on their way to their owners, and their replies       1/48             one, in memory about six times
 /// </code>
 /// The store's <see cref="Blocks"/> and <see cref="Records"/> are outside .NET's memory, in the rest. A single value may always be
@@ -23,6 +24,7 @@ internal readonly record struct MemoryShares(long Available)
     // Room for the largest values that several nodes write at a time, since a write without room is refused.
     private const long DiskQueueBytesLeast = 32 << 20;
     private const long BlocksBytesLeast = 64 << 20;
+    private const long OneRequestBytesLeast = 100 << 20; // what passes between nodes
 
     /// <summary>
     /// The shares of what .NET lets the process use: 60 % of a container's limit or of the machine's memory, where the executable runs.
@@ -56,6 +58,9 @@ internal readonly record struct MemoryShares(long Available)
 
     /// <summary>The memory that Redis clients hold at their own pace: unfinished requests, unread replies and messages.</summary>
     public long Backlogs => Available / 4;
+
+    /// <summary>The memory for one Redis request beside its large values, and as much for its reply.</summary>
+    public long OneRequest => Math.Max(OneRequestBytesLeast, Share(8, 4L << 30));
 
     /// <summary>The memory for large jobs on their way to their owners, and for the replies that one slot's queue gathers.</summary>
     public long Jobs => Available / 48;

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// A limit on the memory that all Redis clients hold at their own pace: requests that they have sent in part, open transactions, and
-/// replies and messages that they have not read. None of that can wait for room or be made again later, so beyond the limit the client that
-/// holds most is disconnected, as by <c>maxmemory-clients</c> of Redis. Safe to use from any thread.
+/// A limit on the memory that all Redis clients hold at their own pace: requests that they have sent in part, open transactions,
+/// subscriptions, and replies and messages that they have not read. None of that can wait for room or be made again later, so beyond the
+/// limit the client that holds most is disconnected, as by <c>maxmemory-clients</c> of Redis. Safe to use from any thread.
 /// </summary>
 /// <param name="bytesMax">The limit, in bytes.</param>
 /// <param name="logger">The log for clients that are disconnected.</param>

@@ -56,19 +56,16 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
             case "KEYSLOT" when words == 3:
                 return request.TryKey(2, out var key) ? new Reply.Integer(Slot.Of(key).Index) : Reply.Zero;
             case "COUNTKEYSINSLOT" when words == 3:
-                return TrySlot(request, out var counted) is { } bad ? bad
-                    : await keyspace.InSlotAsync(session, counted, int.MaxValue) is { } all ? new Reply.Integer(all.Count)
-                    : keyspace.Unavailable;
+                return TrySlot(request, out var counted) ?? await keyspace.CountInSlotAsync(session, counted);
             case "GETKEYSINSLOT" when words == 4:
                 if (TrySlot(request, out var slot) is { } wrong)
                 {
                     return wrong;
                 }
 
-                return !request.TryInteger(3, out var most) || most < 0 ? new Reply.Error("ERR Invalid number of keys")
-                    : await keyspace.InSlotAsync(session, slot, (int)Math.Min(most, int.MaxValue)) is { } some
-                        ? KeyspaceCommands.Shown(some)
-                    : keyspace.Unavailable;
+                return !request.TryInteger(3, out var most) || most < 0
+                    ? new Reply.Error("ERR Invalid number of keys")
+                    : await keyspace.InSlotAsync(session, slot, most);
             case "SLOTS" or "SHARDS" or "NODES" or "INFO" or "MYID" or "KEYSLOT" or "COUNTKEYSINSLOT" or "GETKEYSINSLOT":
                 return Errors.Arity($"cluster|{verb}");
             default:

@@ -19,6 +19,11 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // Pages begin small, because a page goes on with the keys of the next slots, which are not wanted.
     private const int SlotPageMin = 64;
 
+    private static readonly Reply Left = new Reply.Error("ERR The client has closed its connection before all keys were found.");
+
+    /// <summary>The memory of one reply, in bytes (see <see cref="ReplyLimit"/>).</summary>
+    public long ReplyBytesMax { get; init; } = ReplyLimit.BytesMaxOfProcess;
+
     public IEnumerable<Command> All =>
         [
             Alone("scan", -2, ScanAsync),
@@ -39,59 +44,44 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     public Reply Unavailable =>
         gone?.Invoke() ?? new Reply.Error("CLUSTERDOWN For some slots too few owners answered in time. Try again when more nodes are up.");
 
-    /// <summary>Returns the number of keys in the cluster; null if too few nodes answer.</summary>
+    /// <summary>Returns the number of keys in the cluster; null if too few nodes answer, or the client has left.</summary>
     public async ValueTask<long?> CountAsync(RespSession session)
     {
         var count = 0L;
-        var options = new ListOptions
-        {
-            Policy = ConflictPolicy.LastWriteWins,
-            Counts = true,
-            Limit = ListOptions.LimitMax,
-        };
-        while (await ListAsync(session, options) is ListOutcome.Page page)
+        var problem = await ReadPagesAsync(session, Listing(ListOptions.LimitMax) with { Counts = true }, page =>
         {
             // Owners that are still reading their disks after a start cannot count. The keys of all pages are counted then.
             count += page.Count ?? page.Keys.Count;
-            if (page.Next is not { } last)
-            {
-                return count;
-            }
-
-            options = options with { After = last, Counts = false };
-        }
-
-        return null;
+            return true;
+        });
+        return problem is null ? count : null;
     }
 
-    /// <summary>Returns keys of one slot, at most <paramref name="most"/>; null if too few nodes answer.</summary>
-    public async ValueTask<IReadOnlyList<Key>?> InSlotAsync(RespSession session, Slot slot, int most)
+    /// <summary>Returns the number of keys in one slot, or an error.</summary>
+    public async ValueTask<Reply> CountInSlotAsync(RespSession session, Slot slot)
     {
-        var found = new List<Key>();
-        var options = new ListOptions
+        var count = 0L;
+        return await ReadPagesAsync(session, Listing(SlotPageMin) with { From = (slot, default) }, page =>
         {
-            Policy = ConflictPolicy.LastWriteWins,
-            From = (slot, default),
-            Limit = Math.Clamp(most, 1, SlotPageMin),
-        };
-        while (found.Count < most)
-        {
-            if (await ListAsync(session, options) is not ListOutcome.Page page)
-            {
-                return null;
-            }
-
-            found.AddRange(page.Keys.TakeWhile(key => Slot.Of(key) == slot));
-            if (page.Next is not { } last || Slot.Of(last) != slot)
-            {
-                break;
-            }
-
-            options = options with { After = last, Limit = Math.Min(4 * options.Limit, ListOptions.LimitMax) };
-        }
-
-        return found.Count > most ? found[..most] : found;
+            count += page.Keys.Count(key => Slot.Of(key) == slot);
+            return page.Next is { } last && Slot.Of(last) == slot;
+        }) ?? Reply.Of(count);
     }
+
+    /// <summary>Returns keys of one slot, at most <paramref name="most"/>, or an error.</summary>
+    /// <exception cref="CommandException">The keys are too many for one reply.</exception>
+    public async ValueTask<Reply> InSlotAsync(RespSession session, Slot slot, long most)
+    {
+        var (found, limit) = (new List<Reply>(), new ReplyLimit(ReplyBytesMax));
+        return await ReadPagesAsync(session, Listing(Math.Clamp(most, 1, SlotPageMin)) with { From = (slot, default) }, page =>
+        {
+            found.AddRange(Shown(page.Keys.TakeWhile(key => Slot.Of(key) == slot).Take(int.CreateSaturating(most - found.Count)), limit));
+            return found.Count < most && page.Next is { } last && Slot.Of(last) == slot;
+        }) ?? new Reply.Array(found);
+    }
+
+    private static ListOptions Listing(long limit) =>
+        new() { Policy = ConflictPolicy.LastWriteWins, Limit = (int)Math.Min(limit, ListOptions.LimitMax) };
 
     private static Command Alone(string name, int arity, CommandAction run) => new(name, arity, run) { IsAlone = true };
 
@@ -100,11 +90,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
     private async ValueTask<Reply> ScanAsync(RespSession session, RespRequest request)
     {
-        if (!ulong.TryParse(request[1].Span, out var cursor))
-        {
-            return new Reply.Error("ERR invalid cursor");
-        }
-
+        var cursor = ScanCursor.Parse(request.Word(1));
         var (pattern, count, type) = (ReadOnlyMemory<byte>.Empty, (long)CountUsual, default(string));
         for (var index = 2; index < request.Count; index += 2)
         {
@@ -135,26 +121,29 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             }
         }
 
-        if (cursor >> ScanCursor.Bits != 0)
+        if (cursor.IsBeyondEnd)
         {
-            return new Reply.Array([Reply.Of("0"), Reply.Array.Empty]); // the cursor is not one of Toystore's, so no keys follow
+            return default(ScanCursor).ReplyWith(Reply.Array.Empty);
         }
 
-        var outcome = await ListAsync(
-            session,
-            new ListOptions
-            {
-                Policy = ConflictPolicy.LastWriteWins,
-                From = ScanCursor.Start(cursor),
-                Limit = (int)Math.Min(count, ListOptions.LimitMax),
-            }
+        // One more key is listed than is returned. Its cursor is the next one, and all keys that share it are left for the next page.
+        var (listed, next) = (new List<Key>(), default(ScanCursor));
+        var first = Listing(Math.Min(count, ListOptions.LimitMax) + 1) with { From = cursor.KeyPosition };
+        var failed = await ReadPagesAsync(session, first, page =>
+        {
+            listed.AddRange(page.Keys);
+            next = page.Next is { } last ? cursor.Of(last) : default;
+            return next == cursor;
+        });
+        if (failed is not null)
+        {
+            return failed;
+        }
+
+        var matcher = new NameMatcher();
+        var keys = listed.FindAll(key =>
+            (next == default || cursor.Of(key) != next) && (pattern.IsEmpty || matcher.Matches(pattern.Span, key.Span))
         );
-        if (outcome is not ListOutcome.Page page)
-        {
-            return Unavailable;
-        }
-
-        var keys = page.Keys.Where(key => pattern.IsEmpty || GlobPattern.Matches(pattern.Span, key.Span)).ToList();
         if (type is not null)
         {
             var types = await session.Keys.EachAsync(keys.Count, async i =>
@@ -170,29 +159,25 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             keys = [.. keys.Where((_, i) => types[i] == Reply.One)];
         }
 
-        return new Reply.Array([
-            Reply.Of((page.Next is { } last ? ScanCursor.After(last) : 0).ToString(System.Globalization.CultureInfo.InvariantCulture)),
-            Shown(keys),
-        ]);
+        return next.ReplyWith(Reply.Of(keys.Select(static key => new Reply.Bulk(key.Memory))));
     }
 
     private async ValueTask<Reply> KeysAsync(RespSession session, RespRequest request)
     {
         var pattern = request[1];
-        var prefix = GlobPattern.PrefixOf(pattern.Span).ToArray();
-        var found = new List<Key>();
-        return prefix.Length > Key.BytesMax
-            ? Reply.Array.Empty
-            : await EachPageAsync(
-                options => ListAsync(session, options),
-                prefix,
-                page =>
-                {
-                    found.AddRange(page.Where(key => GlobPattern.Matches(pattern.Span, key.Span)));
-                    return Task.FromResult<Reply?>(null);
-                },
-                () => session.HasLeft
-            ) ?? Shown(found);
+        if (GlobPattern.PrefixOf(pattern.Span).Length > Key.BytesMax)
+        {
+            return Reply.Array.Empty;
+        }
+
+        var (found, limit) = (new List<Reply>(), new ReplyLimit(ReplyBytesMax));
+        var first = Listing(ListOptions.LimitMax) with { Prefix = GlobPattern.PrefixOf(pattern.Span).ToArray() };
+        return await ReadPagesAsync(session, first, page =>
+        {
+            var matcher = new NameMatcher();
+            found.AddRange(Shown(page.Keys.Where(key => matcher.Matches(pattern.Span, key.Span)), limit));
+            return true;
+        }) ?? new Reply.Array(found);
     }
 
     // Starts at a random position. A key after a large gap is therefore drawn more often than others.
@@ -205,18 +190,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var isWhole = true;
         foreach (var from in new[] { start, default })
         {
-            if (
-                await ListAsync(
-                    session,
-                    new ListOptions
-                    {
-                        Policy = ConflictPolicy.LastWriteWins,
-                        From = from,
-                        Limit = 1,
-                    }
-                )
-                is not ListOutcome.Page page
-            )
+            if (await ListAsync(session, Listing(1) with { From = from }) is not ListOutcome.Page page)
             {
                 return Unavailable;
             }
@@ -244,59 +218,46 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             return new Reply.Error($"TRYAGAIN {NotAllowedException.UnloggedText}");
         }
 
-        return await EachPageAsync(
-            options => store.ListAsync(options),
-            default,
-            async page =>
-            {
-                Reply? problem = null;
-                await Parallel.ForEachAsync(page, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
-                    problem = await session.Keys.SetAsync(key, null) ?? problem
-                );
-                return problem;
-            }
-        ) ?? Reply.Ok;
-    }
-
-    // Lists all pages, unless one has a problem, or the listing is given up before the next one.
-    private async ValueTask<Reply?> EachPageAsync(
-        Func<ListOptions, ValueTask<ListOutcome>> list,
-        ReadOnlyMemory<byte> prefix,
-        Func<IReadOnlyList<Key>, Task<Reply?>> use,
-        Func<bool>? isGivenUp = null
-    )
-    {
-        var options = new ListOptions
+        // The deletes go on if the client leaves, as any other write does.
+        for (var options = Listing(ListOptions.LimitMax); await store.ListAsync(options) is ListOutcome.Page page; )
         {
-            Policy = ConflictPolicy.LastWriteWins,
-            Prefix = prefix,
-            Limit = ListOptions.LimitMax,
-        };
-        while (true)
-        {
-            if (await list(options) is not ListOutcome.Page page)
+            Reply? problem = null;
+            await Parallel.ForEachAsync(page.Keys, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
+                problem = await session.Keys.SetAsync(key, null) ?? problem
+            );
+            if (problem is not null || page.Next is not { } last)
             {
-                return Unavailable;
-            }
-
-            if (await use(page.Keys) is { } problem)
-            {
-                return problem;
-            }
-
-            if (page.Next is not { } last)
-            {
-                return null;
-            }
-
-            if (isGivenUp?.Invoke() == true)
-            {
-                return new Reply.Error("ERR The client has closed its connection before all keys were found.");
+                return problem ?? Reply.Ok;
             }
 
             options = options with { After = last };
         }
+
+        return Unavailable;
     }
 
-    public static Reply Shown(IEnumerable<Key> keys) => new Reply.Array([.. keys.Select(key => new Reply.Bulk(key.Memory))]);
+    // Lists pages of growing size, as long as `wantsMore` says so and the client is there. Returns an error if that ends early.
+    private async ValueTask<Reply?> ReadPagesAsync(RespSession session, ListOptions options, Func<ListOutcome.Page, bool> wantsMore)
+    {
+        while (await ListAsync(session, options) is ListOutcome.Page page)
+        {
+            if (!wantsMore(page) || page.Next is not { } last)
+            {
+                return null;
+            }
+
+            if (session.HasLeft)
+            {
+                return Left;
+            }
+
+            options = options with { After = last, Counts = false, Limit = Math.Min(4 * options.Limit, ListOptions.LimitMax) };
+        }
+
+        return Unavailable;
+    }
+
+    // Copies the keys, since each would keep its whole page in memory.
+    private static IEnumerable<Reply> Shown(IEnumerable<Key> keys, ReplyLimit limit) =>
+        keys.Select(key => limit.Admit(new Reply.Bulk(key.Span.ToArray())));
 }

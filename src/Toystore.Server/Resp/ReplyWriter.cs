@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Collections;
 using System.Text;
 using Toystore.Node.Commands;
 
@@ -84,7 +85,7 @@ internal static class ReplyWriter
             (Reply.Array(var all), _) => ('*', all),
             (Reply.Map(var all), _) => (version == 3 ? '%' : '*', all),
             (Reply.Set(var all), _) => (version == 3 ? '~' : '*', all),
-            (Reply.Pairs(var all), 3) => ('*', (IReadOnlyList<Reply>)[.. all.Chunk(2).Select(Reply.Of)]),
+            (Reply.Pairs(var all), 3) => ('*', new PairList(all)),
             (Reply.Pairs(var all), _) => ('*', all),
             _ => throw new InvalidOperationException($"A {reply.GetType()} has no items."),
         };
@@ -150,5 +151,17 @@ internal static class ReplyWriter
         span.Slice(1, length).Replace((byte)'\n', (byte)' ');
         "\r\n"u8.CopyTo(span[(1 + length)..]);
         to.Advance(length + 3);
+    }
+
+    // Creates each pair when it is written: all of them together would double the memory of a reply.
+    private sealed class PairList(IReadOnlyList<Reply> items) : IReadOnlyList<Reply>
+    {
+        public int Count => items.Count / 2;
+
+        public Reply this[int index] => new Reply.Array([items[2 * index], items[(2 * index) + 1]]);
+
+        public IEnumerator<Reply> GetEnumerator() => Enumerable.Range(0, Count).Select(index => this[index]).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Commands;
 using Toystore.Tasks;
@@ -8,8 +9,6 @@ namespace Toystore.Server.Resp;
 /// <content>The memory of requests that wait, and of those requests and replies that are large by the number of their parts.</content>
 internal sealed partial class RespConnection
 {
-    private const int BytesOfItem = 48; // of memory, for the objects of an item of a reply
-
     private static readonly TimeSpan ReadAheadAfter = TimeSpan.FromMilliseconds(200);
 
     private static readonly Reply NoTurn = new Reply.Error(
@@ -17,6 +16,7 @@ internal sealed partial class RespConnection
     );
 
     private long _unfinishedBytes; // as last counted
+    private byte[] _lastPadded = []; // the last key that a request has padded to a large string
 
     private static bool IsJob(Command? command) => command is { IsQueued: true } or { Name: "exec" };
 
@@ -52,12 +52,26 @@ internal sealed partial class RespConnection
     }
 
     // Returns the length of what a request has the first owner write. It is 0 for a request that may wait for elements, and for a
-    // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile.
+    // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile. A short request that
+    // pads a string counts with the length of that string.
     private long BytesToWrite(Command? command, RespRequest request) =>
-        command is not { Writes: true, Store: null or { WaitsFor: null } } || !IsJob(command) ? 0
+        command?.Store?.PadsTo?.Invoke(request) is { } padded && !ValueRoom.IsSmall(padded) && IsNewlyPadded(request) ? padded
+        : command is not { Writes: true, Store: null or { WaitsFor: null } } || !IsJob(command) ? 0
         : command.IsQueued ? request.Length
         : session.Transaction is { SuitsQueue: false } transaction ? transaction.Memory
         : 0;
+
+    // Requests for one key share one copy of its string, so only the first of a run takes a turn.
+    private bool IsNewlyPadded(RespRequest request)
+    {
+        if (request.Word(1).SequenceEqual(_lastPadded))
+        {
+            return false;
+        }
+
+        _lastPadded = request[1].Length <= Key.BytesMax ? request[1].ToArray() : [];
+        return true;
+    }
 
     // A job is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile, which keeps
     // their order. Returns the error if it was not its turn in time.
@@ -83,7 +97,7 @@ internal sealed partial class RespConnection
         return reply;
     }
 
-    private long MemoryOf(Reply reply) => Counted(JobCodec.SizeBound(reply, BytesOfItem));
+    private long MemoryOf(Reply reply) => Counted(JobCodec.SizeBound(reply, ReplyLimit.ItemBytes));
 
     private long MemoryOf(RespRequest? request) => Counted(request?.BytesWithoutRoom ?? 0);
 

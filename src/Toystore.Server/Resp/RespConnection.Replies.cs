@@ -193,13 +193,17 @@ internal sealed partial class RespConnection
         plain.Clear();
     }
 
-    // A bug in the server costs one request, and is logged.
+    // A command may end with its error as an exception. A bug in the server costs one request, and is logged.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply> ReplyOfAsync(ValueTask<Reply> pending)
     {
         try
         {
             return await pending;
+        }
+        catch (CommandException refused)
+        {
+            return refused.Reply;
         }
         catch (Exception problem)
         {

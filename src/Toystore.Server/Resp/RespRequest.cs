@@ -1,5 +1,6 @@
 using System.Buffers;
 using Toystore.Node.Commands;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;
 
@@ -15,6 +16,8 @@ internal sealed class RespRequest : Words, IDisposable
     private const int BytesMin = 256;
     private const int RentedBytesMax = 1 << 20; // the pool would keep larger arrays, too
     private const int SparesMax = 2048;
+
+    private static readonly long BytesWithoutRoomMax = MemoryShares.OfProcess.OneRequest;
 
     [ThreadStatic]
     private static Stack<RespRequest>? _spares; // for all connections of a thread, so that the same few stay in the processor's cache
@@ -115,6 +118,11 @@ internal sealed class RespRequest : Words, IDisposable
             throw new RespException("too big request");
         }
 
+        if (_length + bytes.Length - _bytesWithRoom > BytesWithoutRoomMax)
+        {
+            Refuse($"ERR A request has at most {BytesWithoutRoomMax >> 20} MiB in arguments of up to 64 KiB. Send several smaller ones.");
+        }
+
         if (Problem is not null)
         {
             _dropped += bytes.Length;
@@ -155,7 +163,8 @@ internal sealed class RespRequest : Words, IDisposable
         _places = null;
     }
 
-    // A large argument gets an array of its exact length. A rented array could be twice as long, and would be kept in the pool.
+    // A large argument gets an array of its exact length. A rented array could be twice as long, and would be kept in the pool. Many large
+    // arguments get a quarter more each time, or each would have all before it copied.
     private void Grow(int needed)
     {
         if (Math.Max(needed, _expected) <= BytesMin)
@@ -164,7 +173,12 @@ internal sealed class RespRequest : Words, IDisposable
             return;
         }
 
-        var length = _expected >= needed ? _expected : (int)Math.Max(needed, Math.Min(BytesMax, 2L * _bytes.Length));
+        var most = Math.Min(BytesMax, _bytesWithRoom + BytesWithoutRoomMax);
+        var length = (int)(
+            _expected >= needed
+                ? Math.Max(_expected, Math.Min(most, 5L * _bytes.Length / 4))
+                : Math.Max(needed, Math.Min(most, 2L * _bytes.Length))
+        );
         var isLarge = _expected >= needed || length > RentedBytesMax;
         var larger = isLarge ? GC.AllocateUninitializedArray<byte>(length) : ArrayPool<byte>.Shared.Rent(length);
         _bytes.AsSpan(0, _length).CopyTo(larger);

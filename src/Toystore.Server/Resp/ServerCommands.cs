@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using Toystore.Core.Bytes;
 using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -207,7 +206,7 @@ internal sealed class ServerCommands(
     {
         if (request.Count == 1)
         {
-            return new Reply.Array([.. commands().All.Select(Description)]);
+            return Reply.Of(commands().All.Select(CommandDescription.Of));
         }
 
         switch (request.Text(1).ToUpperInvariant())
@@ -222,14 +221,14 @@ internal sealed class ServerCommands(
                     : Errors.Syntax;
             case "INFO":
                 return request.Count == 2
-                    ? new Reply.Array([.. commands().All.Select(Description)])
-                    : new Reply.Array([
-                        .. Enumerable
+                    ? Reply.Of(commands().All.Select(CommandDescription.Of))
+                    : Reply.Of(
+                        Enumerable
                             .Range(2, request.Count - 2)
-                            .Select(index =>
-                                commands().Find(request[index].Span) is { } command ? Description(command) : Reply.NullArray.Instance
-                            ),
-                    ]);
+                            .Select(index => commands().Find(request[index].Span))
+                            .Select(static command => command is null ? Reply.NullArray.Instance : CommandDescription.Of(command))
+                            .Select(new ReplyLimit().Admit)
+                    );
             case "DOCS":
                 return new Reply.Map([.. Named(request).SelectMany(command => (Reply[])[Reply.Of(command.Name), Documentation(command)])]);
             case "GETKEYS" when request.Count > 2:
@@ -243,10 +242,16 @@ internal sealed class ServerCommands(
         filter switch
         {
             "ACLCAT" => NamesOf(command => command.Right.Categories.Contains(wanted)),
-            "PATTERN" => NamesOf(command => GlobPattern.Matches(Encoding.Latin1.GetBytes(wanted), Encoding.Latin1.GetBytes(command.Name))),
+            "PATTERN" => NamesMatching(Encoding.Latin1.GetBytes(wanted)),
             "MODULE" => Reply.Array.Empty,
             _ => Errors.Syntax,
         };
+
+    private Reply NamesMatching(byte[] pattern)
+    {
+        var matcher = new NameMatcher();
+        return NamesOf(command => matcher.Matches(pattern, Encoding.Latin1.GetBytes(command.Name)));
+    }
 
     private Reply NamesOf(Func<Command, bool> isWanted) =>
         Reply.Of(
@@ -261,7 +266,7 @@ internal sealed class ServerCommands(
     private IEnumerable<Command> Named(RespRequest request) =>
         request.Count == 2
             ? commands().All
-            : Enumerable.Range(2, request.Count - 2).Select(index => commands().Find(request[index].Span)).OfType<Command>();
+            : Enumerable.Range(2, request.Count - 2).Select(index => commands().Find(request[index].Span)).OfType<Command>().Distinct();
 
     private static Reply.Map Documentation(Command command) =>
         new([
@@ -294,36 +299,15 @@ internal sealed class ServerCommands(
         return keys.Count == 0 ? new Reply.Error("ERR The command has no key arguments") : new Reply.Array(keys);
     }
 
-    private static Reply Description(Command command) =>
-        new Reply.Array([
-            Reply.Of(command.Name),
-            new Reply.Integer(command.Arity),
-            new Reply.Array([
-                new Reply.Simple(
-                    command.Writes ? "write"
-                    : command.KeyFirst > 0 || command.Store is not null || command.Right.Categories.Contains("read") ? "readonly"
-                    : "fast"
-                ),
-                .. command.Waiting is null ? [] : (Reply[])[new Reply.Simple("blocking")],
-                .. command.Store?.FindKeys is null ? [] : (Reply[])[new Reply.Simple("movablekeys")],
-            ]),
-            new Reply.Integer(command.KeyFirst),
-            new Reply.Integer(command.KeyLast),
-            new Reply.Integer(command.KeyFirst > 0 ? command.KeyStep : 0),
-            Reply.Of(command.Right.Categories.Select(static category => (Reply)new Reply.Simple($"@{category}"))),
-            Reply.Array.Empty,
-            Reply.Array.Empty,
-            Reply.Array.Empty,
-        ]);
-
     private Reply Config(RespRequest request)
     {
         if (request.Is(1, "GET"u8) && request.Count > 2)
         {
+            var matcher = new NameMatcher();
             var found = Settings.Where(setting =>
                 Enumerable
                     .Range(2, request.Count - 2)
-                    .Any(index => GlobPattern.Matches(request[index].Span, Encoding.UTF8.GetBytes(setting.Name)))
+                    .Any(index => matcher.Matches(request.Word(index), Encoding.UTF8.GetBytes(setting.Name)))
             );
             return new Reply.Map([.. found.SelectMany(setting => (Reply[])[Reply.Of(setting.Name), Reply.Of(setting.Value)])]);
         }

@@ -17,6 +17,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     public const int BytesMax = 32 * 1024 * 1024;
 
     private const int MessageBytesMin = 200; // of memory
+    private const int NameBytesMin = 400; // of memory
 
     private readonly Dictionary<string, ReadOnlyMemory<byte>>[] _names =
     [
@@ -31,6 +32,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     private long _sendingBytes;
     private long _memory; // of both, with only this listener's part of messages that others get as well
     private long _sendingMemory;
+    private long _namesMemory;
     private bool _isOver;
 
     /// <summary>The number of channels and patterns of all kinds.</summary>
@@ -62,7 +64,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         name = name.ToArray();
         lock (_gate)
         {
-            _names[(int)kind].TryAdd(Listeners.TextOf(name.Span), name);
+            CountNames(_names[(int)kind].TryAdd(Listeners.TextOf(name.Span), name) ? MemoryOf(name) : 0);
         }
 
         listeners.Add(kind, name, this, () => Confirm(kind, "subscribe", new Reply.Bulk(name)));
@@ -75,7 +77,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         listeners.Remove(kind, name, this);
         lock (_gate)
         {
-            _names[(int)kind].Remove(Listeners.TextOf(name.Span));
+            CountNames(_names[(int)kind].Remove(Listeners.TextOf(name.Span)) ? -MemoryOf(name) : 0);
         }
 
         Confirm(kind, "unsubscribe", new Reply.Bulk(name));
@@ -141,9 +143,22 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
 
             lock (_gate)
             {
+                CountNames(-_names[(int)kind].Values.Sum(MemoryOf));
                 _names[(int)kind].Clear();
             }
         }
+    }
+
+    // A name is kept here and by the node's listeners, each time as bytes and as text.
+    private static long MemoryOf(ReadOnlyMemory<byte> name) => NameBytesMin + (6L * name.Length);
+
+    // A few names do not count, as a small request does not.
+    private void CountNames(long change)
+    {
+        session.Backlog.Add(Counted(_namesMemory + change) - Counted(_namesMemory));
+        _namesMemory += change;
+
+        static long Counted(long bytes) => ValueRoom.IsSmall(bytes) ? 0 : bytes;
     }
 
     private void Confirm(ChannelKind kind, string what, Reply name)

@@ -170,9 +170,12 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         }
 
         await transaction.Earlier;
+        var limit = new ReplyLimit();
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
-            replies[index] ??= requests[index].Command.Store is null ? await RunHereAsync(session, requests[index]) : stored[next++];
+            replies[index] ??= requests[index].Command.Store is null
+                ? limit.Count(await RunHereAsync(session, requests[index], limit))
+                : stored[next++];
         }
 
         return new Reply.Array(replies!);
@@ -200,12 +203,26 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         return translated;
     }
 
-    private static async ValueTask<Reply> RunHereAsync(RespSession session, (Command Command, WordList Request) queued)
+    // The writes are stored by now, so a limit refuses single commands, and none of the messages that tell of the writes.
+    private static async ValueTask<Reply> RunHereAsync(RespSession session, (Command Command, WordList Request) queued, ReplyLimit limit)
     {
-        using var request = RespRequest.Of(queued.Request.All);
+        if (limit.IsExceeded && !queued.Command.FollowsWrites)
+        {
+            return limit.Refusal;
+        }
 
-        // An AUTH before it may have changed the user.
-        var reply = session.Caller.Refusal(queued.Command, request, isQueued: true) ?? await queued.Command.RunAsync(session, request);
+        using var request = RespRequest.Of(queued.Request.All);
+        Reply reply;
+        try
+        {
+            // An AUTH before it may have changed the user.
+            reply = session.Caller.Refusal(queued.Command, request, isQueued: true) ?? await queued.Command.RunAsync(session, request);
+        }
+        catch (CommandException refused)
+        {
+            return refused.Reply;
+        }
+
         return reply is Reply.Bulk(var bytes) ? new Reply.Bulk(bytes.ToArray()) : reply; // it may stand in the memory of the request
     }
 }

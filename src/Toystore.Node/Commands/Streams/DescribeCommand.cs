@@ -38,15 +38,15 @@ internal static class DescribeCommand
             return MapOf([
                 .. figures,
                 ("groups", Reply.Of(ConsumerGroup.ElementsOf(stream).Count)),
-                ("first-entry", entries.Count > 0 ? StoredStream.ReplyOf(entries[0]) : Reply.Null.Instance),
-                ("last-entry", entries.Count > 0 ? StoredStream.ReplyOf(entries[^1]) : Reply.Null.Instance),
+                ("first-entry", entries.Count > 0 ? stream.ReplyOf(entries[0]) : Reply.Null.Instance),
+                ("last-entry", entries.Count > 0 ? stream.ReplyOf(entries[^1]) : Reply.Null.Instance),
             ]);
         }
 
         var (listed, counts) = (ListedOf(request), new ReadCounts(stream));
         return MapOf([
             .. figures,
-            ("entries", Reply.Of(entries.Take(listed).Select(StoredStream.ReplyOf))),
+            ("entries", Reply.Of(entries.Take(listed).Select(stream.ReplyOf))),
             ("groups", Reply.Of(ConsumerGroup.AllOf(stream).Select(group => InFull(group, counts, listed)))),
         ]);
     }

@@ -199,7 +199,7 @@ internal static class PendingCommands
 
             var deliveries = Deliveries >= 0 ? Deliveries : (pending?.Deliveries ?? 1) + (ReturnsIds ? 0 : 1);
             group.Put(new PendingEntry(id, consumer, DeliveredAtMs < 0 ? nowMs : Math.Min(DeliveredAtMs, nowMs), deliveries));
-            Claimed.AddRange(ReturnsIds ? [id.ToReply()] : entries.Select(StoredStream.ReplyOf));
+            Claimed.AddRange(ReturnsIds ? [id.ToReply()] : entries.Select(group.Stream.ReplyOf));
             return true;
         }
     }

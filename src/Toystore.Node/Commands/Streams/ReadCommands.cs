@@ -42,10 +42,10 @@ internal static class ReadCommands
             var group = options.Group > 0 ? GroupOf(stream, request, key, options.Group) : null;
             var entries = (group, options.IdOf(request, key)) switch
             {
-                (null, { } after) => OrNone(stream?.After(after, options.Count)),
+                (null, { } after) => stream is null ? null : OrNone(stream, stream.After(after, options.Count)),
                 (null, null) => null,
-                (_, { } after) => Repeat(group, request[options.Group + 1], after, options.Count, nowMs),
-                (_, null) => OrNone(Deliver(group, request[options.Group + 1], options, nowMs)),
+                (_, { } after) => Repeat(keys, group, request[options.Group + 1], after, options.Count, nowMs),
+                (_, null) => OrNone(group.Stream, Deliver(group, request[options.Group + 1], options, nowMs)),
             };
             if (entries is not null)
             {
@@ -56,8 +56,8 @@ internal static class ReadCommands
         return ReplyOf(found);
     }
 
-    private static Reply? OrNone(List<Element>? entries) =>
-        entries is { Count: > 0 } ? Reply.Of(entries.Select(StoredStream.ReplyOf)) : null;
+    private static Reply? OrNone(StoredStream stream, List<Element> entries) =>
+        entries.Count > 0 ? Reply.Of(entries.Select(stream.ReplyOf)) : null;
 
     private static Reply ReplyOf(List<Reply> keysAndEntries) =>
         keysAndEntries.Count == 0
@@ -87,7 +87,14 @@ internal static class ReadCommands
     }
 
     // Delivers a consumer's pending entries again. One that was deleted is its ID with a null.
-    private static Reply.Array Repeat(ConsumerGroup group, ReadOnlyMemory<byte> consumer, StreamId after, long count, long nowMs)
+    private static Reply.Array Repeat(
+        Keyspace keys,
+        ConsumerGroup group,
+        ReadOnlyMemory<byte> consumer,
+        StreamId after,
+        long count,
+        long nowMs
+    )
     {
         group.See(consumer, nowMs);
         var replies = new List<Reply>();
@@ -95,12 +102,12 @@ internal static class ReadCommands
         {
             if (group.Stream.Between(pending.Id, pending.Id).Take() is { Count: > 0 } entries)
             {
-                replies.AddRange(entries.Select(StoredStream.ReplyOf));
+                replies.AddRange(entries.Select(group.Stream.ReplyOf));
                 group.Put(pending with { DeliveredAtMs = nowMs, Deliveries = pending.Deliveries + 1 });
             }
             else
             {
-                replies.Add(Reply.Of([pending.Id.ToReply(), Reply.NullArray.Instance]));
+                replies.Add(keys.ReplyLimit.Admit(Reply.Of([pending.Id.ToReply(), Reply.NullArray.Instance])));
             }
         }
 
@@ -141,9 +148,11 @@ internal static class ReadCommands
         }
 
         var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
+        var limit = new ReplyLimit();
         foreach (var key in options.Keys)
         {
-            switch (await runner.RunAsync(new WordList([.. beginning, request[key], request[key + options.Streams]])))
+            var one = new WordList([.. beginning, request[key], request[key + options.Streams]]);
+            switch (limit.IsExceeded ? limit.Refusal : limit.Count(await runner.RunAsync(one)))
             {
                 case Reply.Either(_, Reply.Map(var keyAndEntries)):
                     found.AddRange(keyAndEntries);

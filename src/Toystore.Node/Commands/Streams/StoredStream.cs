@@ -11,7 +11,7 @@ namespace Toystore.Node.Commands.Streams;
 /// Both sides may give out one ID. Random bytes after the ID in an entry's name keep both entries. Such <em>twins</em> are read, delivered
 /// and deleted together, because a reader that goes on after an ID could not ask for the other one.
 /// </remarks>
-internal sealed class StoredStream(Collection elements)
+internal sealed class StoredStream(Collection elements, ReplyLimit replies)
 {
     /// <summary>The collection.</summary>
     public Collection Elements => elements;
@@ -42,20 +42,23 @@ internal sealed class StoredStream(Collection elements)
     /// <summary>Returns the stream of a key; null if the key does not exist.</summary>
     /// <exception cref="CommandException">The key has another type.</exception>
     public static StoredStream? Find(Keyspace keys, Key key) =>
-        keys.Find(key, KeyType.Stream) is { } found ? new StoredStream(found) : null;
+        keys.Find(key, KeyType.Stream) is { } found ? new StoredStream(found, keys.ReplyLimit) : null;
 
     /// <summary>Returns a stream for a key that does not exist. The key exists once something is written to it.</summary>
-    public static StoredStream Create(Keyspace keys, Key key) => new(keys.FindOrCreate(key, KeyType.Stream));
+    public static StoredStream Create(Keyspace keys, Key key) => new(keys.FindOrCreate(key, KeyType.Stream), keys.ReplyLimit);
 
     /// <summary>Returns the ID of an entry.</summary>
     public static StreamId IdOf(Element entry) => StreamId.At(entry.Name.Span, 1);
 
     /// <summary>Returns an entry as a reply: its ID, and its fields and values in turn.</summary>
-    public static Reply ReplyOf(Element entry)
+    /// <exception cref="CommandException">The reply of the command grows too large.</exception>
+    public Reply ReplyOf(Element entry)
     {
+        replies.Reserve(items: 4); // two arrays, and an ID with its text
         var strings = new List<Reply>();
         for (var offset = 0; offset < entry.Value.Length || strings.Count % 2 == 1; )
         {
+            replies.Reserve(items: 1);
             strings.Add(new Reply.Bulk(StoredBytes.TakeCounted(entry.Value, ref offset)));
         }
 

@@ -159,6 +159,6 @@ internal static class StreamCommands
 
         return Find(keys, request) is not { } stream ? Reply.Array.Empty
             : count <= 0 ? Reply.NullArray.Instance
-            : Reply.Of(stream.Page(first, last, count, isReversed).Select(StoredStream.ReplyOf));
+            : Reply.Of(stream.Page(first, last, count, isReversed).Select(stream.ReplyOf));
     }
 }

@@ -1,4 +1,5 @@
-# Does with redis-py what survive.js does with others, after a look at all commands that its cluster client has for several keys: python3 survive.py PORT...
+# Does with redis-py what survive.js does with others, after a look at messages, and at all commands that its cluster
+# client has for several keys: python3 survive.py PORT...
 import signal
 import sys
 import time
@@ -48,6 +49,12 @@ for key in keys:
     pipeline.get(key)
 assert pipeline.execute() == keys
 assert client.delete(*keys) == 100
+listener = client.pubsub()
+listener.subscribe("redis-py:news")
+assert listener.get_message(timeout=60)["type"] == "subscribe"
+client.publish("redis-py:news", "hello")
+assert listener.get_message(timeout=60)["data"] == "hello"
+listener.close()
 
 number = 0
 while not is_over:

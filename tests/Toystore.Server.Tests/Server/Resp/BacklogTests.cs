@@ -52,6 +52,22 @@ public sealed class BacklogTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Subscriptions_count_until_they_end()
+    {
+        await using var listener = _server.Connect();
+        var names = Enumerable.Range(0, 50).Select(index => $"{index}".PadRight(4000, 'x')).ToList();
+        foreach (var name in names)
+        {
+            Assert.Equal($"[subscribe {name} :1]", await listener.AskAsync($"SUBSCRIBE {name}"));
+            Assert.Equal($"[unsubscribe {name} :0]", await listener.AskAsync($"UNSUBSCRIBE {name}"));
+        }
+
+        await listener.SendAsync(string.Concat(names.Select(name => $"PSUBSCRIBE {name}\r\n")));
+        await EndsAsync(listener);
+        await UntilNothingIsHeldAsync();
+    }
+
+    [Fact]
     public async Task A_message_counts_once_for_all_its_listeners()
     {
         var listeners = Enumerable.Range(0, 10).Select(_ => _server.Connect(unreadBytesMax: Unread)).ToList();
@@ -153,6 +169,27 @@ public sealed class BacklogTests : IAsyncLifetime
         Assert.Equal((":11", ":12"), (await client.ReplyAsync(), await client.ReplyAsync()));
         await client.SendAsync(Push("a", 10));
         Assert.Equal(":22", await client.ReplyAsync());
+    }
+
+    [Theory]
+    [InlineData("SETBIT a 800000 1")]
+    [InlineData("BITFIELD a SET u8 800000 1")]
+    [InlineData("SETRANGE a 100000 x")]
+    public async Task A_short_request_that_creates_a_large_string_waits_for_its_turn_once(string request)
+    {
+        await using var client = _server.Connect();
+        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        {
+            await client.SendAsync($"{request}\r\n");
+            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.Patience)));
+        }
+
+        await client.ReplyAsync();
+        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        {
+            await client.AskAsync(request);
+            Assert.Equal(":100001", await client.AskAsync("STRLEN a"));
+        }
     }
 
     [Fact]

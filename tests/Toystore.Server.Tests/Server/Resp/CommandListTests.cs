@@ -24,11 +24,17 @@ public sealed class CommandListTests : SingleNodeTests
 
     [Theory]
     [InlineData("SCAN", "[+readonly]")]
-    [InlineData("DBSIZE", "[+readonly]")]
-    [InlineData("HGET", "[+readonly]")]
-    [InlineData("BLPOP", "[+write +blocking]")]
+    [InlineData("DBSIZE", "[+readonly +fast]")]
+    [InlineData("HGET", "[+readonly +fast] :1 :1 :1")]
+    [InlineData("BLPOP", "[+write +noscript +blocking] :1 :-2 :1")]
+    [InlineData("XGROUP", "[+write] :2 :2 :1")]
+    [InlineData("OBJECT", "[+readonly] :2 :2 :1")]
+    [InlineData("TOY.GET", "[+readonly +fast] :1 :1 :1")]
+    [InlineData("PUBLISH", "[+pubsub +loading +stale +fast] :0 :0 :0")]
+    [InlineData("SPUBLISH", "[+pubsub +loading +stale +fast] :1 :1 :1")]
+    [InlineData("SSUBSCRIBE", "[+pubsub +noscript +loading +stale] :1 :-1 :1")]
     [InlineData("PING", "[+fast]")]
-    public async Task COMMAND_says_whether_a_command_only_reads(string command, string flags)
+    public async Task COMMAND_has_the_flags_and_key_positions_that_clients_route_by(string command, string flags)
     {
         await using var client = Server.Connect();
         Assert.Contains(flags, await client.AskAsync($"COMMAND INFO {command}"), StringComparison.Ordinal);

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Server.Access;
 using Toystore.Server.Resp;
+using CommandException = Toystore.Node.Commands.CommandException;
 using Reply = Toystore.Node.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
@@ -20,13 +21,24 @@ public sealed class KeyspaceCommandsTests
         Assert.Same(Reply.Array.Empty, await AskAsync("keys", new string('k', Key.BytesMax + 1) + "*"));
     }
 
-    [Fact]
-    public async Task Keys_goes_no_further_when_its_client_has_left()
+    [Theory]
+    [InlineData("keys *")]
+    [InlineData("dbsize")]
+    public async Task A_listing_goes_no_further_when_its_client_has_left(string request)
     {
         _store.NextList = new ListOutcome.Page(["k"], "k"); // for ever
         _session.HasLeft = true;
-        Assert.IsType<Reply.Error>(await AskAsync("keys", "*"));
+        Assert.IsType<Reply.Error>(await AskAsync(request.Split(' ')));
         Assert.Equal(1, _store.Calls);
+    }
+
+    [Fact]
+    public async Task Keys_stops_listing_when_its_reply_is_too_large()
+    {
+        _store.NextList = new ListOutcome.Page([.. Enumerable.Repeat((Key)new string('k', 4000), 100)], "k"); // for ever
+        var refused = await Assert.ThrowsAsync<CommandException>(() => AskAsync("keys", "*"));
+        Assert.StartsWith("ERR The result would take more than 1 MiB", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(3, _store.Calls);
     }
 
     // Such as a pipe into nc, which closes its side at once.
@@ -56,7 +68,7 @@ public sealed class KeyspaceCommandsTests
     public async Task Counting_a_slot_reads_few_keys_of_the_next_ones()
     {
         _store.NextList = new ListOutcome.Page(["a", "b", "c"], "c");
-        Assert.Equal(["a"], await new KeyspaceCommands(_store).InSlotAsync(_session, Slot.Of("a"), int.MaxValue));
+        Assert.Equal(Reply.One, await new KeyspaceCommands(_store).CountInSlotAsync(_session, Slot.Of("a")));
         Assert.Equal(64, _store.LastList!.Limit);
     }
 
@@ -67,6 +79,8 @@ public sealed class KeyspaceCommandsTests
             Encoding.ASCII.GetBytes($"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}")
         );
         using var request = reader.Read(ref bytes, isStranger: false)!;
-        return await new KeyspaceCommands(_store).All.Single(command => command.Name == words[0]).RunAsync(_session, request);
+        return await new KeyspaceCommands(_store) { ReplyBytesMax = 1 << 20 }
+            .All.Single(command => command.Name == words[0])
+            .RunAsync(_session, request);
     }
 }
