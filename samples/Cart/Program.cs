@@ -4,11 +4,11 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddToystore();
 var app = builder.Build();
 
-app.MapGet("/carts/{user}", (string user, IToystore store) => store.GetAsync<Cart>(user));
-app.MapPost("/carts/{user}/{item}", (string user, string item, IToystore store) => store.UpdateAsync<Cart>(
-    user,
-    cart => new Cart([.. cart?.Items ?? [], item]),
-    merge: (one, other) => new Cart([.. one.Items.Union(other.Items)])));
+app.MapGet("/carts/{user}", (string user, IToystore store) => store.GetAsync<Cart>(user, Merge));
+app.MapPost("/carts/{user}/{item}", (string user, string item, IToystore store) =>
+    store.UpdateAsync<Cart>(user, cart => new Cart([.. cart?.Items ?? [], item]), Merge));
 app.Run();
+
+static Cart Merge(Cart one, Cart other) => new([.. one.Items.Union(other.Items)]);
 
 sealed record Cart(string[] Items);

@@ -5,6 +5,9 @@ public abstract record ElementReadOutcome
 {
     private ElementReadOutcome() { }
 
+    /// <inheritdoc cref="ReadOutcome.MayBeStale"/>
+    public bool MayBeStale { get; init; }
+
     /// <summary>
     /// A page of elements, as they were at one moment. Every element that stays as it is from the first page to the last is on one of them.
     /// </summary>

@@ -10,9 +10,16 @@ public abstract record ReadOutcome
     /// <summary>
     /// The number of answers that came from stand-ins instead of owners. If owners differed, the read first writes the merged values back
     /// to them; then this is the number of stand-ins that took such a copy because an owner accepted no writes. 0 if there were enough
-    /// owners: the read then saw every completed strict write, and every later read of this kind sees what this one shows.
+    /// owners: unless it <see cref="MayBeStale"/>, the read then saw every completed strict write, and every later read of this kind sees
+    /// what this one shows.
     /// </summary>
     public int StandIns { get; init; }
+
+    /// <summary>
+    /// True if the read missed its quorum and was answered by the owners that could be reached: the values may have been replaced or
+    /// deleted elsewhere. Only nodes with the setting <c>StaleReads</c> answer like this, and never with <see cref="NotFound"/>.
+    /// </summary>
+    public bool MayBeStale { get; init; }
 
     /// <summary>The key has a value, or several that were written concurrently.</summary>
     /// <param name="Values">At least one value. The last one is the last write.</param>

@@ -7,7 +7,10 @@ namespace Toystore;
 /// <summary>Options of one read. A property that is null takes the cluster's setting.</summary>
 public sealed record ReadOptions
 {
-    /// <summary>The number of owners that must answer, 1..N.</summary>
+    /// <summary>
+    /// The number of owners that must answer, 1..N. A read that names its R fails rather than settle for fewer answers
+    /// (<see cref="ReadOutcome.MayBeStale"/>).
+    /// </summary>
     public int? R { get; init; }
 
     /// <summary>The policy for concurrent values: show all of them, or the last write only.</summary>
@@ -17,8 +20,8 @@ public sealed record ReadOptions
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>
-    /// True, also if left out, to accept answers from stand-ins for owners that cannot be reached (Dynamo §4.6). False to ask only owners:
-    /// the read then sees every strict write that was completed before it.
+    /// True, also if left out, to accept answers from stand-ins for owners that cannot be reached (Dynamo §4.6), and an answer that
+    /// <see cref="ReadOutcome.MayBeStale"/>. False to require R owners: the read then sees every strict write that was completed before it.
     /// </summary>
     public bool? Sloppy { get; init; }
 
@@ -32,6 +35,9 @@ public sealed record ReadOptions
     /// True if the caller has already waited for memory for the value. The read then does not queue again with the reads of large values.
     /// </summary>
     internal bool HasRoom { get; init; }
+
+    /// <summary>True if a write will build on the answer, so that it must not be stale. Not sent to other nodes.</summary>
+    internal bool RefusesStale { get; init; }
 }
 
 /// <summary>Options of one write or delete. A property that is null takes the cluster's setting.</summary>

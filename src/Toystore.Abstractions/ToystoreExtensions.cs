@@ -14,35 +14,72 @@ namespace Toystore;
 /// </summary>
 public static partial class ToystoreExtensions
 {
-    private const string Json = "application/json";
     private const string PlainText = "text/plain; charset=utf-8";
     private const string NeedsReflection = "Objects are read and written by reflection. In a trimmed application, name their JsonTypeInfo.";
 
     private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
+    private static readonly ReadOptions AllValues = new() { Policy = ConflictPolicy.Siblings };
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 
     /// <summary>
     /// Returns an object that was stored as JSON; <c>default</c> if the key has no value. Returns the last of several concurrent values;
-    /// <see cref="UpdateAsync{T}(IToystore, Key, Func{T, T}, Func{T, T, T}, CancellationToken)"/> merges them.
+    /// <see cref="GetAsync{T}(IToystore, Key, Func{T, T, T}, ReadOptions, CancellationToken)"/> merges them.
     /// </summary>
     /// <exception cref="ToystoreException">The key could not be read, or its value is not such an object.</exception>
+    [OverloadResolutionPriority(1)]
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<T?> GetAsync<T>(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
-        GetAsync(store, key, TypeOf<T>(), cancellationToken);
+        GetAsync(store, key, TypeOf<T>(), null, null, cancellationToken);
 
     /// <inheritdoc cref="GetAsync{T}(IToystore, Key, CancellationToken)"/>
-    public static async ValueTask<T?> GetAsync<T>(
+    [OverloadResolutionPriority(1)]
+    public static ValueTask<T?> GetAsync<T>(
         this IToystore store,
         Key key,
         JsonTypeInfo<T> type,
         CancellationToken cancellationToken = default
-    ) => await ReadLastAsync(store, key, cancellationToken) is { } value ? Parse(key, value, type) : default;
+    ) => GetAsync(store, key, type, null, null, cancellationToken);
+
+    /// <summary>
+    /// Returns an object that was stored as JSON; <c>default</c> if the key has no value. Merges concurrent values with
+    /// <paramref name="merge"/>, or returns the last of them if there is none. Writes nothing.
+    /// </summary>
+    /// <remarks>
+    /// The object may be stale (<see cref="ReadOutcome.MayBeStale"/>) unless <paramref name="readOptions"/> rule that out.
+    /// </remarks>
+    /// <exception cref="ToystoreException">The key could not be read, or a value is not such an object.</exception>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T?> GetAsync<T>(
+        this IToystore store,
+        Key key,
+        Func<T, T, T>? merge = null,
+        ReadOptions? readOptions = null,
+        CancellationToken cancellationToken = default
+    ) => GetAsync(store, key, TypeOf<T>(), merge, readOptions, cancellationToken);
+
+    /// <inheritdoc cref="GetAsync{T}(IToystore, Key, Func{T, T, T}, ReadOptions, CancellationToken)"/>
+    public static async ValueTask<T?> GetAsync<T>(
+        this IToystore store,
+        Key key,
+        JsonTypeInfo<T> type,
+        Func<T, T, T>? merge = null,
+        ReadOptions? readOptions = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var usual = merge is null ? LastRead : AllValues;
+        var options = readOptions is null ? usual : readOptions with { Policy = readOptions.Policy ?? usual.Policy };
+        return JsonObjects.FromValues(key, await ReadValuesAsync(store, key, options, cancellationToken), type, merge);
+    }
 
     /// <summary>Returns a text; null if the key has no value.</summary>
     /// <exception cref="ToystoreException">The key could not be read.</exception>
     public static async ValueTask<string?> GetStringAsync(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
-        await ReadLastAsync(store, key, cancellationToken) is { } value ? Encoding.UTF8.GetString(value.Bytes.Span) : null;
+        await ReadValuesAsync(store, key, LastRead, cancellationToken) is [.., var value]
+            ? Encoding.UTF8.GetString(value.Bytes.Span)
+            : null;
 
     /// <summary>True if the key has a value, or holds a collection.</summary>
     /// <exception cref="ToystoreException">The key could not be read.</exception>
@@ -77,7 +114,7 @@ public static partial class ToystoreExtensions
         JsonTypeInfo<T> type,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteLastAsync(store, key, new Value(JsonSerializer.SerializeToUtf8Bytes(value, type), Json), expiry, cancellationToken);
+    ) => WriteLastAsync(store, key, JsonObjects.ToValue(value, type), expiry, cancellationToken);
 
     /// <summary>Stores a text, in place of any present value. The text never expires unless <paramref name="expiry"/> is given.</summary>
     /// <exception cref="ToystoreException">The text was not written, or the outcome is unknown
@@ -144,26 +181,16 @@ public static partial class ToystoreExtensions
     [RequiresDynamicCode(NeedsReflection)]
     private static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
-    private static T? Parse<T>(Key key, Value value, JsonTypeInfo<T> type)
-    {
-        try
+    private static async ValueTask<IReadOnlyList<Value>> ReadValuesAsync(
+        IToystore store,
+        Key key,
+        ReadOptions options,
+        CancellationToken cancellationToken
+    ) =>
+        await store.GetAsync(key, options, cancellationToken) switch
         {
-            return JsonSerializer.Deserialize(value.Bytes.Span, type);
-        }
-        catch (JsonException e)
-        {
-            throw new ToystoreException(
-                $"The value of {key} is no {typeof(T).Name} in JSON ({value.ContentType ?? "without a content type"}, {value.Bytes.Length} bytes): read it with GetStringAsync, or as it is with GetAsync(key).",
-                innerException: e
-            );
-        }
-    }
-
-    private static async ValueTask<Value?> ReadLastAsync(IToystore store, Key key, CancellationToken cancellationToken) =>
-        await store.GetAsync(key, LastRead, cancellationToken) switch
-        {
-            ReadOutcome.Found found => found.Values[^1],
-            ReadOutcome.NotFound => null,
+            ReadOutcome.Found found => found.Values,
+            ReadOutcome.NotFound => [],
             var outcome => throw ToystoreException.Of(key, outcome),
         };
 

@@ -36,10 +36,14 @@ internal static class ElementCalls
         sent switch
         {
             Sent.Answered { Answer: var answer } when (int)answer.Status == 200 && ElementJson.ReadPage(answer.Body, out _) is { } page =>
-                page,
+                page with
+                {
+                    MayBeStale = Replies.IsStale(answer),
+                },
             Sent.Answered { Answer.Problem.Name: "not-found" } => new ElementReadOutcome.NotFound(),
             Sent.Answered { Answer: { Problem.Name: WrongType } answer } => new ElementReadOutcome.Invalid(answer.Detail)
             {
+                MayBeStale = Replies.IsStale(answer),
                 IsWrongType = true,
             },
             Sent.Answered { Answer: { Problem.Name: "no-such-path" } answer } => new ElementReadOutcome.Invalid(TooOld(answer)),

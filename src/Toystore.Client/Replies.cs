@@ -13,7 +13,7 @@ internal static class Replies
     public static ReadOutcome Read(Sent sent) =>
         sent switch
         {
-            Sent.Answered { Answer: var answer } => Read(answer),
+            Sent.Answered { Answer: var answer } => IsStale(answer) ? Read(answer) with { MayBeStale = true } : Read(answer),
             Sent.Nowhere nowhere => new ReadOutcome.Unavailable(0, 0, nowhere.Detail),
             Sent.Lost lost => new ReadOutcome.Unavailable(0, 0, lost.Detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
@@ -38,6 +38,9 @@ internal static class Replies
             Sent.Lost lost => new ListOutcome.Unavailable(lost.Detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
+
+    /// <summary>True if the answer to a read says that it may be stale.</summary>
+    public static bool IsStale(Answer answer) => answer.Header("Toystore-Stale") == "true";
 
     private static ReadOutcome Read(Answer answer) =>
         (int)answer.Status switch

@@ -22,7 +22,8 @@ internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSe
     public CurrentCluster Cluster { get; } = new(new ClusterSnapshot(setup.Self, setup.Topology, setup.Ring));
 
     /// <summary>The bounds and defaults of clients' requests.</summary>
-    public NodeLimits Limits { get; } = new(options.ValueBytesMax, options.RequestsMax, options.Timeout, options.Durability);
+    public NodeLimits Limits { get; } =
+        new(options.ValueBytesMax, options.RequestsMax, options.Timeout, options.Durability) { StaleReads = options.StaleReads };
 
     /// <summary>The timers that wake callers at their deadlines.</summary>
     public TimerWheel Wheel { get; } = new(seams.Time);

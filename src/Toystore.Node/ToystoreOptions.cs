@@ -87,6 +87,13 @@ public sealed class ToystoreOptions
     /// <summary>The moment at which a write counts as stored, unless the write says otherwise. Default: when it is on the disk.</summary>
     public WriteDurability Durability { get; set; } = WriteDurability.Fsync;
 
+    /// <summary>
+    /// True to answer a sloppy read that cannot get R answers from the owners that can be reached, marked as
+    /// <see cref="ReadOutcome.MayBeStale"/> (Dynamo §4.6). Applies to the reads that clients send to this node. Default: false, so such a
+    /// read fails.
+    /// </summary>
+    public bool StaleReads { get; set; }
+
     /// <summary>The longest value, in bytes: 1 to 64 MiB, default 16 MiB.</summary>
     public long ValueBytesMax { get; set; } = 16 << 20;
 

@@ -71,7 +71,7 @@ internal sealed class InvalidationLog(IToystore store, string prefix, TimeProvid
         {
             switch (await store.GetAsync(KeyOf(number), Read, cancellationToken))
             {
-                case ReadOutcome.Found value:
+                case ReadOutcome.Found { MayBeStale: false } value: // a stale page may lack invalidations
                     found.Add((number, value));
                     break;
                 case ReadOutcome.NotFound:

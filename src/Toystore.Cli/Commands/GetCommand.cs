@@ -8,6 +8,8 @@ namespace Toystore.Cli.Commands;
 /// <summary><c>toystore get KEY</c>: writes the bytes of a value to standard output or a file.</summary>
 internal static class GetCommand
 {
+    private const string StaleWarning = "Too few owners of the key can be reached for a quorum, so this may be stale.";
+
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
         var key = new KeyArgument();
@@ -54,6 +56,11 @@ internal static class GetCommand
                 return exitCode;
             }
 
+            if (found.MayBeStale)
+            {
+                await terminal.Error.WriteLineAsync(StaleWarning);
+            }
+
             if (parsed.GetValue(shared.Json))
             {
                 await PrintJsonAsync(terminal, name, found);
@@ -90,8 +97,15 @@ internal static class GetCommand
         if (outcome is ElementReadOutcome.Page)
         {
             await using var stream = new BufferedStream(file is null ? terminal.OpenOutput() : file.Create());
+            var mayBeStale = false;
             while (outcome is ElementReadOutcome.Page page)
             {
+                if (page.MayBeStale && !mayBeStale)
+                {
+                    mayBeStale = true;
+                    await terminal.Error.WriteLineAsync(StaleWarning);
+                }
+
                 foreach (var element in page.Elements)
                 {
                     await stream.WriteAsync(ElementJson.Of(element, page.Type), cancellationToken);

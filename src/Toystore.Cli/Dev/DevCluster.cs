@@ -56,7 +56,13 @@ internal sealed record DevCluster(
                         Local(portOffset + RedisPorts + i)
                     )),
             ]
-        );
+        )
+        {
+            StaleReads = "on",
+        };
+
+    /// <summary>The setting <c>--stale-reads</c>; null if the file does not have it.</summary>
+    public string? StaleReads { get; init; }
 
     /// <summary>The offset that was added to the port numbers; null if the file was edited to give the nodes other ports.</summary>
     [JsonIgnore]

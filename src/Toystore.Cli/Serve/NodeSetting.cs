@@ -29,6 +29,12 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             (options, choice) => options.Durability = choice == 1 ? WriteDurability.Os : WriteDurability.Fsync
         ),
         OneOf(
+            "stale-reads",
+            "Answer reads that cannot get R answers from the owners that can be reached, although the answer may be stale. [default: off]",
+            ["off", "on"],
+            (options, choice) => options.StaleReads = choice == 1
+        ),
+        OneOf(
             "damaged-store",
             "When the files of its store are damaged: do not start; set them aside, and get everything back from the other owners; or give up what its log has from the damage on. [default: refuse]",
             ["refuse", "refill", "cut"],

@@ -7,6 +7,8 @@ namespace Toystore.Cli.Transfer;
 /// </summary>
 internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
 {
+    private const string NoQuorum = "Too few owners of the key can be reached, and what these hold may be stale.";
+
     /// <summary>True if a write that ended like this may be done when it is sent again.</summary>
     public static bool MayHelp(WriteOutcome outcome) =>
         outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
@@ -52,10 +54,13 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
             cancellationToken
         );
 
-    /// <summary>Reads the values of a key.</summary>
+    /// <summary>Reads the values of a key. An answer that may be stale counts as none.</summary>
     public Task<ReadOutcome> GetAsync(IToystore store, Key key, ReadOptions options, CancellationToken cancellationToken) =>
         RunAsync(
-            () => store.GetAsync(key, options, cancellationToken),
+            async () =>
+                await store.GetAsync(key, options, cancellationToken) is { MayBeStale: false } outcome
+                    ? outcome
+                    : new ReadOutcome.Unavailable(0, 0, NoQuorum),
             static outcome => outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded,
             cancellationToken
         );
@@ -63,7 +68,11 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
     /// <summary>Reads a page of a collection as it is stored. <paramref name="after"/> is null for the first.</summary>
     public Task<ElementReadOutcome> GetRawPageAsync(IToystore store, Key key, string? after, CancellationToken cancellationToken) =>
         RunAsync(
-            () => store.GetElementsAsync(key, new ElementReadOptions { After = after, IsRaw = true }, cancellationToken),
+            async () =>
+                await store.GetElementsAsync(key, new ElementReadOptions { After = after, IsRaw = true }, cancellationToken)
+                    is { MayBeStale: false } outcome
+                    ? outcome
+                    : new ElementReadOutcome.Unavailable(NoQuorum),
             static outcome => outcome is ElementReadOutcome.Unavailable or ElementReadOutcome.Overloaded,
             cancellationToken
         );

@@ -8,7 +8,7 @@ namespace Toystore.Node.Collections;
 /// </summary>
 /// <param name="values">The store for single values and listings.</param>
 /// <param name="commands">The way to the owners that run commands.</param>
-internal sealed class CollectionStore(IToystore values, ICommandRunner commands) : IToystore
+internal sealed class CollectionStore(IToystore values, CommandRouter commands) : IToystore
 {
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -52,15 +52,7 @@ internal sealed class CollectionStore(IToystore values, ICommandRunner commands)
         }
 
         var reply = await RunAsync(ElementCommands.ToRead(key, options), cancellationToken);
-        return reply is not Reply.Error(var error)
-            ? ElementCommands.PageOf(reply, options.IsRaw) ?? (ElementReadOutcome)new ElementReadOutcome.NotFound()
-            : Split(error) switch
-            {
-                ("TRYAGAIN", _) => new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1)),
-                ("WRONGTYPE", var detail) => new ElementReadOutcome.Invalid(detail) { IsWrongType = true },
-                ("ERR", var detail) => new ElementReadOutcome.Invalid(detail),
-                var (_, detail) => new ElementReadOutcome.Unavailable(detail),
-            };
+        return OutcomeOfRead(reply, options.IsRaw);
     }
 
     /// <inheritdoc/>
@@ -110,12 +102,26 @@ internal sealed class CollectionStore(IToystore values, ICommandRunner commands)
             _ => throw new InvariantException($"{reply} is no reply to a write of elements"),
         };
 
+    private static ElementReadOutcome OutcomeOfRead(Reply reply, bool isRaw) =>
+        reply switch
+        {
+            Reply.Stale(var answer) => OutcomeOfRead(answer, isRaw) with { MayBeStale = true },
+            Reply.Error(var error) => Split(error) switch
+            {
+                ("TRYAGAIN", _) => new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1)),
+                ("WRONGTYPE", var detail) => new ElementReadOutcome.Invalid(detail) { IsWrongType = true },
+                ("ERR", var detail) => new ElementReadOutcome.Invalid(detail),
+                var (_, detail) => new ElementReadOutcome.Unavailable(detail),
+            },
+            _ => ElementCommands.PageOf(reply, isRaw) ?? (ElementReadOutcome)new ElementReadOutcome.NotFound(),
+        };
+
     private static (string Word, string Detail) Split(string error) =>
         error.Split(' ', 2) is [var word, var detail] ? (word, detail) : (error, error);
 
     private Task<Reply> RunAsync(Words request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return commands.RunAsync(request).AsTask().WaitAsync(cancellationToken);
+        return commands.RunAsync(new Job([request.Kept()]), marksStale: true).AsTask().WaitAsync(cancellationToken);
     }
 }

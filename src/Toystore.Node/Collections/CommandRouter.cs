@@ -22,14 +22,17 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
 
     /// <inheritdoc/>
+    /// <remarks>This is for the node's own work, whose reads are never stale.</remarks>
     public ValueTask<Reply> RunAsync(Words request) =>
         Job.CommandOf(request) is var command && command.Takes(request.Count)
-            ? RunAsync(new Job([request.Kept()]))
+            ? RunAsync(new Job([request.Kept()]) { RefusesStale = true })
             : new(Errors.Arity(command.Name));
 
     /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="marksStale">True to get an answer without a quorum wrapped in <see cref="Reply.Stale"/>.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(Job job)
+    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false)
     {
         if (Problem() is { } problem)
         {
@@ -55,7 +58,8 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
             reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
             parts.Foreground.Observe(began);
-            return reply;
+            var answer = Unmarked(reply);
+            return marksStale ? reply : answer;
         }
         catch (CommandException wrong)
         {
@@ -76,7 +80,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     /// Runs a command that may wait (<see cref="StoreCommand.WaitsFor"/>), again whenever one of its keys has changed, until it has a reply
     /// or its time is up. <paramref name="ended"/> completes if the client has left, or has to be answered now.
     /// </summary>
-    public async ValueTask<Reply> WaitAsync(Words request, Task ended)
+    public async ValueTask<Reply> WaitAsync(Words request, Task ended, bool refusesStale = false)
     {
         var command = Job.CommandOf(request);
         TimeSpan? timeout;
@@ -90,7 +94,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             return wrong.Reply;
         }
 
-        var job = new Job([request.Kept()]);
+        var job = new Job([request.Kept()]) { RefusesStale = refusesStale };
         var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
         var changes = new Dictionary<Key, KeyWait>();
         while (true)
@@ -137,6 +141,18 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         }
     }
 
+    // Counts a stale reply, and returns it without its marker.
+    private Reply Unmarked(Reply reply)
+    {
+        if (reply is not Reply.Stale(var answer))
+        {
+            return reply;
+        }
+
+        parts.Counters.CountStaleRead();
+        return answer;
+    }
+
     // Fetches the keys of other slots that a job names or turns out to need. `first`: the reply to its first try, if it has had one.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reply> RouteAsync(Job job, Reply? first = null)
@@ -154,7 +170,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
             var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
             if (command.AcrossSlotsAsync is { } run)
             {
-                return await run(new Admitted(this), request);
+                return await run(new Admitted(this, refusesStale: !job.MayBeStale), request);
             }
 
             slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
@@ -163,7 +179,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
         for (var tries = 0; tries < TriesMax; tries++)
         {
-            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job.IsStrict)] };
+            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job)] };
             var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
@@ -190,16 +206,21 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     private static List<Key>? Unfetched(Job job, Slot slot) =>
         job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));
 
-    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, bool isStrict)
+    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, Job job)
     {
         var dumps = new List<(Key, Reply)>();
         foreach (var some in keys.Distinct().Chunk(FetchesAtOnce))
         {
             var replies = await Task.WhenAll(
                 some.Select(key =>
-                    jobs.RunAsync(Slot.Of(key), new Job([Words.Of(NodeCommands.Dump, key).Kept()]) { IsStrict = isStrict }).AsTask()
+                    jobs.RunAsync(
+                            Slot.Of(key),
+                            new Job([Words.Of(NodeCommands.Dump, key).Kept()]) { IsStrict = job.IsStrict, RefusesStale = !job.MayBeStale }
+                        )
+                        .AsTask()
                 )
             );
+            replies = Array.ConvertAll(replies, Unmarked);
             dumps.AddRange(
                 replies.FirstOrDefault(static reply => reply is Reply.Error) is { } problem
                     ? throw new CommandException(problem)
@@ -240,7 +261,7 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
         async Task<long> AwaitAsync(Key key, long? known)
         {
             var request = Words.Of(NodeCommands.Await, key, known is { } version ? version : "none");
-            if (await jobs.RunBesideAsync(Slot.Of(key), new Job([request.Kept()])) is Reply.Integer(var found))
+            if (await jobs.RunBesideAsync(Slot.Of(key), new Job([request.Kept()]) { RefusesStale = true }) is Reply.Integer(var found))
             {
                 return found;
             }
@@ -253,13 +274,13 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
     private readonly record struct KeyWait(long? Known, Task<long> Found);
 
     // Runs the steps of a command that has been let in. Overload must not refuse the one that puts an item back.
-    private sealed class Admitted(CommandRouter commands) : ICommandRunner
+    private sealed class Admitted(CommandRouter commands, bool refusesStale) : ICommandRunner
     {
         public async ValueTask<Reply> RunAsync(Words request)
         {
             try
             {
-                return await commands.RouteAsync(new Job([request.Kept()]));
+                return commands.Unmarked(await commands.RouteAsync(new Job([request.Kept()]) { RefusesStale = refusesStale }));
             }
             catch (CommandException wrong)
             {

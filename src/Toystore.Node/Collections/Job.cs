@@ -29,6 +29,15 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The user whose rights hold for the commands that the job's scripts call; null if these may do everything.</summary>
     public string? User { get; init; }
 
+    /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
+    public bool RefusesStale { get; init; }
+
+    /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
+    public bool MayBeStale => !RefusesStale && !IsWrite && !IsStep && !IsOfOneSlot;
+
+    /// <summary>True if the job may use keys that it does not name: a script, or the patterns of a sort.</summary>
+    public bool MayUseOtherKeys => IsOfOneSlot || CommandOf(Commands[0]).Name is "sort" or "sort_ro";
+
     /// <summary>True if the job may change keys.</summary>
     public bool IsWrite => Summed.IsWrite;
 
@@ -112,6 +121,9 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToDeputy)
 {
     /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
     public bool IsLastResort { get; init; }
+
+    /// <summary>True if the jobs that <see cref="Job.MayBeStale"/> are to be answered even without a quorum.</summary>
+    public bool AcceptsStale { get; init; }
 
     /// <summary>True if any job may change keys.</summary>
     public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);

@@ -44,6 +44,7 @@ internal static class JobCodec
         Pairs,
         Either,
         Needs,
+        Stale, // only in answer to a node that has asked for it
     }
 
     /// <summary>Encodes jobs.</summary>
@@ -210,6 +211,7 @@ internal static class JobCodec
             Reply.Map(var items) => items,
             Reply.Pairs(var items) => items,
             Reply.Either(var second, var third) => [second, third],
+            Reply.Stale(var answer) => [answer],
             Reply.Needs(var keys) => [.. keys.Select(static key => new Reply.Bulk(key.Memory))],
             _ => null,
         };
@@ -232,6 +234,7 @@ internal static class JobCodec
             Reply.Pairs => Tag.Pairs,
             Reply.Either => Tag.Either,
             Reply.Needs => Tag.Needs,
+            Reply.Stale => Tag.Stale,
             _ => throw new InvalidOperationException($"No job is answered by a {reply.GetType()}."),
         };
 
@@ -292,7 +295,7 @@ internal static class JobCodec
     }
 
     private static Reply ReadReply(ref ByteReader from, int depth) =>
-        (Tag)from.U8((int)Tag.Needs) switch
+        (Tag)from.U8((int)Tag.Stale) switch
         {
             Tag.Null => Reply.Null.Instance,
             Tag.NullArray => Reply.NullArray.Instance,
@@ -314,6 +317,7 @@ internal static class JobCodec
             Tag.Map when items.Length % 2 == 0 => new Reply.Map(items),
             Tag.Pairs when items.Length % 2 == 0 => new Reply.Pairs(items),
             Tag.Either when items is [var second, var third] => new Reply.Either(second, third),
+            Tag.Stale when items is [var answer] => new Reply.Stale(answer),
             Tag.Needs when items.Length > 0 && items.All(static item => item is Reply.Bulk { Bytes.Length: > 0 and <= Key.BytesMax }) =>
                 new Reply.Needs([.. items.Select(static item => Key.From(((Reply.Bulk)item).Bytes))]),
             _ => null,

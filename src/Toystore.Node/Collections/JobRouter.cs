@@ -135,7 +135,7 @@ internal sealed class JobRouter
                 continue;
             }
 
-            var batch = new JobBatch(jobs, isToDeputy || !isOwner);
+            var batch = new JobBatch(jobs, isToDeputy || !isOwner) { AcceptsStale = AcceptsStale(jobs) };
             var (replies, refusal, mayBeAlive, isFull) = await AskAsync(cluster, slot, node, batch, deadline);
             if (replies is not null)
             {
@@ -163,6 +163,9 @@ internal sealed class JobRouter
 
         bool AreMost(int owners) => owners > cluster.Ring.Owners(slot).Length / 2;
     }
+
+    // Other nodes are told this for a whole batch, so one job that refuses a stale answer decides for all.
+    private bool AcceptsStale(Job[] jobs) => _parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale);
 
     private ValueTask<Attempt> AskAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline) =>
         node == cluster.Self ? RunHereAsync(cluster, slot, batch, deadline) : CallAsync(cluster, slot, node, batch, deadline);
@@ -192,7 +195,7 @@ internal sealed class JobRouter
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> CallAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline)
     {
-        var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch));
+        var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
         var reply = await _parts.Peers.CallAsync(
             node,
             cluster.EpochOf(slot, ClusterLevel.OfCollections),

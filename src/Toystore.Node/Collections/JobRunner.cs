@@ -66,6 +66,7 @@ internal sealed class JobRunner
             return new PeerReply.Failed("the jobs cannot be read by this release");
         }
 
+        batch = request.AcceptsStale ? batch with { AcceptsStale = true } : batch;
         var handover = batch.IsWrite ? _coordination.Handover : null;
         if (handover?.TryEnter() == false)
         {

@@ -38,15 +38,17 @@ internal sealed class KeyOpener(
             return null;
         }
 
+        // One owner cannot say that a key does not exist.
+        var ifAbsent = certainty == Certainty.Stale ? Certainty.Alone : certainty;
         var moment = UnixTime.From(now);
         if (CollectionHead.Of(record, moment) is not { } head)
         {
             cache.Remove(key);
             var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
-            return new StoredKey(key, new KeyContent(value), record, certainty)
+            return new StoredKey(key, new KeyContent(value), record, value is null ? ifAbsent : certainty)
             {
                 Version = VersionOf(record, value is not null, 0),
-                IsUnread = certainty == Certainty.Alone,
+                IsUnread = certainty < Certainty.Sloppy,
             };
         }
 
@@ -64,6 +66,7 @@ internal sealed class KeyOpener(
             tidier.Note(key);
         }
 
+        certainty = isAlive && cached.Collection.Count > 0 ? certainty : ifAbsent;
         var isWhole = cached.WholeUnder is not null;
         var content = isAlive ? new KeyContent(null, cached.Collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
         return new StoredKey(key, content, record, isAlive && !isWhole && certainty > Certainty.Sloppy ? Certainty.Alone : certainty)
@@ -117,7 +120,9 @@ internal sealed class KeyOpener(
         }
 
         var own = coordinator.ReadOwnAsync(cluster, key);
-        return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) ? (await own, Certainty.Alone) : null;
+        return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) && await own is var held
+            ? (held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone)
+            : null;
     }
 
     private async ValueTask<CachedCollection?> LoadAsync(
@@ -186,6 +191,9 @@ internal enum Certainty
 {
     /// <summary>As far as this node has it: enough for a write that merges.</summary>
     Alone,
+
+    /// <summary>As this node has it, an owner that knows the key and has content for it: enough for a read that may be stale.</summary>
+    Stale,
 
     /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
     Sloppy,

@@ -159,7 +159,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         foreach (var job in batch.Jobs)
         {
             var before = _keys.Journal.Count;
-            if (IsFull || bytes >= RepliesBytesMax || await RunAsync(job, batch.IsToDeputy) is not { } reply)
+            if (IsFull || bytes >= RepliesBytesMax || await RunAsync(job, batch) is not { } reply)
             {
                 break;
             }
@@ -206,11 +206,13 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
     }
 
     // Null if the job has to wait for the next round.
-    private async ValueTask<Reply?> RunAsync(Job job, bool isToDeputy)
+    private async ValueTask<Reply?> RunAsync(Job job, JobBatch batch)
     {
+        var (isToDeputy, acceptsStale) = (batch.IsToDeputy, batch.AcceptsStale && job.MayBeStale);
         var needed =
             job.IsStep ? Certainty.Strict
             : job.OnlyWrites ? Certainty.Alone
+            : acceptsStale ? Certainty.Stale
             : Certainty.Sloppy;
         if (!TakePermitOf(job))
         {
@@ -221,7 +223,8 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
         for (var runs = 1; ; runs++)
         {
             _keys.RestartDraws(seed);
-            if (_certainty < needed || (isToDeputy && needed == Certainty.Strict))
+            var certainty = acceptsStale && _certainty < Certainty.Sloppy ? CertaintyOf(job) : _certainty;
+            if (certainty < needed || (isToDeputy && needed == Certainty.Strict))
             {
                 return NoQuorum;
             }
@@ -241,7 +244,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
 
             if (missing is null || _unopened?.Overlaps(missing) == true)
             {
-                return reply;
+                return acceptsStale && certainty == Certainty.Stale && reply is not null ? new Reply.Stale(reply) : reply;
             }
 
             if (missing.Where(key => Slot.Of(key) != slot).ToList() is { Count: > 0 } foreign)
@@ -271,6 +274,18 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
                 Open(opening.Key, await opening.Opened);
             }
         }
+    }
+
+    // The lowest certainty of the keys that a job may use, so that a read does not fail for another job's key that is absent here.
+    private Certainty CertaintyOf(Job job)
+    {
+        var lowest = job.MayUseOtherKeys ? _certainty : Certainty.Strict;
+        foreach (var key in job.Keys)
+        {
+            lowest = _keys.IfOpen(key) is StoredKey stored && stored.Certainty < lowest ? stored.Certainty : lowest;
+        }
+
+        return lowest;
     }
 
     // Returns false if the job's user is not known here.

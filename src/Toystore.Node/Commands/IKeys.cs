@@ -17,6 +17,9 @@ internal interface IKeys
     /// <summary>Reads a string; null if there is none. <paramref name="hasRoom"/>: see <see cref="Words.HasReplyRoom"/>.</summary>
     ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false);
 
+    /// <summary>Reads a string for a command that writes: as <see cref="GetAsync"/>, but never from one owner without a quorum.</summary>
+    ValueTask<(Value? Value, Reply? Problem)> GetForWriteAsync(Key key) => GetAsync(key);
+
     /// <summary>Writes a string in the place of whatever the key holds. Returns null if that was done.</summary>
     ValueTask<Reply?> SetAsync(Key key, Value? value);
 

@@ -82,6 +82,9 @@ internal abstract record Reply
     /// <summary>A marker, for the node that has sent a command, that this has not run: it needs keys of other slots.</summary>
     public sealed record Needs(IReadOnlyList<Key> Keys) : Reply;
 
+    /// <summary>A marker, for the node that has sent a read, that one owner has answered it without a quorum.</summary>
+    public sealed record Stale(Reply Answer) : Reply;
+
     /// <summary>A verbatim string: text for people.</summary>
     public sealed record Verbatim(string Text) : Reply;
 

@@ -61,7 +61,7 @@ internal static class SetStringCommand
             }
 
             // A value exists, and GET returns it. If it has gone meanwhile, the new value can be set after all.
-            var (there, unread) = await keys.GetAsync(key);
+            var (there, unread) = await keys.GetForWriteAsync(key);
             if (unread is not null || there is not null)
             {
                 return unread ?? new Reply.Bulk(there!.Value.Bytes);

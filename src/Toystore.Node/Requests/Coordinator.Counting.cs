@@ -50,11 +50,11 @@ internal sealed partial class Coordinator
         }
     }
 
-    /// <summary>Returns what this node has of a key, as an owner or for the owners.</summary>
-    public async Task<Container> ReadOwnAsync(ClusterSnapshot cluster, Key key) =>
+    /// <summary>Returns what this node has of a key, as an owner or for the owners. A stand-in never knows all of a key.</summary>
+    public async Task<HeldContainer> ReadOwnAsync(ClusterSnapshot cluster, Key key) =>
         cluster.Owns(Slot.Of(key))
-            ? (await parts.Replica.ReadAsync(key, CancellationToken.None)).Container
-            : await parts.HintStore.ReadAsync(key, CancellationToken.None);
+            ? await parts.Replica.ReadAsync(key, CancellationToken.None)
+            : new HeldContainer(await parts.HintStore.ReadAsync(key, CancellationToken.None), Unknowing: true);
 
     // Returns a write that replaces a record, in the form that keeps the record's shares for as long as they may come again.
     private ClientWrite KeepingShares(ClientWrite write, Container current, DateTimeOffset now) =>
@@ -110,7 +110,7 @@ internal sealed partial class Coordinator
         var isInTime = await Alarm.EndsBeforeAsync(own, request.Deadline, parts.Wheel);
         return reading with
         {
-            Container = isInTime ? (await own).Merge(reading.Container ?? Container.Empty) : null,
+            Container = isInTime ? (await own).Container.Merge(reading.Container ?? Container.Empty) : null,
             IsPartial = isPartial,
         };
     }

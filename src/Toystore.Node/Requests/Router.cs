@@ -14,6 +14,9 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed partial class Router(CoordinationParts parts, Coordinator coordinator, KeyLister lister) : IToystore
 {
+    // The part of its timeout for which a read waits for a quorum if it may be answered without one. Silent owners would take all of it.
+    private const double QuorumShare = 0.75;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
@@ -50,10 +53,18 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         {
             parts.Counters.CountRead();
             var began = parts.Time.GetTimestamp();
-            var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key)), parts.Time);
+            var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
+            var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
+            var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
             var outcome = IsInDoubt
                 ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt)
                 : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
+            if (acceptsStale && outcome is ReadOutcome.Unavailable && !IsInDoubt)
+            {
+                var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
+                outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;
+            }
+
             parts.Foreground.Observe(began);
             if (outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded)
             {

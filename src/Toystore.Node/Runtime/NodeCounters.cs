@@ -9,6 +9,7 @@ internal sealed class NodeCounters
     private long _readRepairs;
     private long _corruptRecords;
     private long _hedges;
+    private long _staleReads;
     private long _standIns;
     private long _deliveredHints;
     private long _droppedHints;
@@ -27,6 +28,8 @@ internal sealed class NodeCounters
     public long CorruptRecords => Interlocked.Read(ref _corruptRecords);
 
     public long Hedges => Interlocked.Read(ref _hedges);
+
+    public long StaleReads => Interlocked.Read(ref _staleReads);
 
     public long StandIns => Interlocked.Read(ref _standIns);
 
@@ -61,6 +64,8 @@ internal sealed class NodeCounters
     public void CountSwept() => Interlocked.Increment(ref _swept);
 
     public void CountHedge() => Interlocked.Increment(ref _hedges);
+
+    public void CountStaleRead() => Interlocked.Increment(ref _staleReads);
 
     public void CountStandIn() => Interlocked.Increment(ref _standIns);
 

@@ -11,6 +11,9 @@ internal sealed record NodeLimits(long ValueBytesMax, int RequestsMax, TimeSpan 
     private const int BytesPerSecond = 2 << 20; // the speed at which a busy machine with a slow disk copies, sends and writes
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
 
+    /// <inheritdoc cref="ToystoreOptions.StaleReads"/>
+    public bool StaleReads { get; init; }
+
     /// <summary>
     /// Returns the default timeout of a read or a write of so many bytes: a second more for every 2 MiB, and 60 s at most.
     /// </summary>

@@ -25,7 +25,7 @@ internal sealed class RequestMetrics
     /// <param name="meter">The node's meter. Disposing of it ends these metrics, too.</param>
     /// <param name="underway">Returns the number of requests that have not ended.</param>
     /// <param name="underwayMax">The maximum number of such requests.</param>
-    /// <param name="counters">The counters of the node, for hedged reads.</param>
+    /// <param name="counters">The counters of the node, for hedged and stale reads.</param>
     public RequestMetrics(Meter meter, Func<int> underway, int underwayMax, NodeCounters counters)
     {
         _duration = meter.CreateHistogram(
@@ -52,6 +52,12 @@ internal sealed class RequestMetrics
             () => counters.Hedges,
             "{read}",
             "Reads for which one more owner was asked, since another was late."
+        );
+        meter.CreateObservableCounter(
+            "toystore.request.stale",
+            () => counters.StaleReads,
+            "{read}",
+            "Reads that missed their quorum, and were answered by the owners that could be reached."
         );
     }
 

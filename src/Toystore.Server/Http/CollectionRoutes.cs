@@ -137,6 +137,11 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         outcome = place.IsThere
             ? outcome ?? await store.GetElementsAsync(key, read, context.RequestAborted)
             : new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1));
+        if (outcome.MayBeStale)
+        {
+            context.Response.Headers[HeaderName.Stale] = "true";
+        }
+
         if (outcome is not ElementReadOutcome.Page page)
         {
             await Answer.Problem(context, Problem.Of(outcome));

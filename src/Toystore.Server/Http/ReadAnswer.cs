@@ -17,6 +17,11 @@ internal static class ReadAnswer
             context.Response.Headers[HeaderName.StandIns] = outcome.StandIns.ToString(CultureInfo.InvariantCulture);
         }
 
+        if (outcome.MayBeStale)
+        {
+            context.Response.Headers[HeaderName.Stale] = "true";
+        }
+
         if (outcome is ReadOutcome.Found found)
         {
             return Found(context, found, isLastWrite);

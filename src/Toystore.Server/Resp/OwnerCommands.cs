@@ -76,7 +76,14 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         {
             var words = (translate?.Invoke(request) ?? request).Kept();
             var user = store.Name is "eval" or "eval_ro" ? session.Caller.UserOfScripts() : null;
-            return RunAsync(new Job([words]) { IsStrict = session.ReadsWatched(store, words), User = user });
+            return RunAsync(
+                new Job([words])
+                {
+                    IsStrict = session.ReadsWatched(store, words),
+                    RefusesStale = session.R is not null,
+                    User = user,
+                }
+            );
         }
         catch (CommandException problem)
         {
@@ -114,7 +121,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         try
         {
             var reply = Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
-                ? await commands.WaitAsync(kept, session.Ended)
+                ? await commands.WaitAsync(kept, session.Ended, refusesStale: session.R is not null)
                 : problem!;
 
             // The requests behind a wait that its client has given up never begin: it may have sent newer ones on another connection.

@@ -24,14 +24,12 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     public int ValueBytesMax => valueBytesMax;
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false) =>
-        await store.GetAsync(key, session.R is null && !hasRoom ? Read : Read with { R = session.R, HasRoom = hasRoom }) switch
-        {
-            ReadOutcome.Found found => (found.Values[^1], null),
-            ReadOutcome.NotFound => (null, null),
-            var outcome => (null, Errors.Of(outcome)),
-        };
+    public ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false) =>
+        ReadAsync(key, session.R is null && !hasRoom ? Read : Read with { R = session.R, HasRoom = hasRoom });
+
+    /// <inheritdoc/>
+    public ValueTask<(Value? Value, Reply? Problem)> GetForWriteAsync(Key key) =>
+        ReadAsync(key, Read with { R = session.R, RefusesStale = true });
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -82,7 +80,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     /// <inheritdoc/>
     /// <remarks>The reply is by a read just before. The delete itself goes ahead even if that read fails.</remarks>
     public async ValueTask<Reply> DeleteAsync(Key key) =>
-        await GetAsync(key) switch
+        await GetForWriteAsync(key) switch
         {
             (null, null) => Reply.Zero,
             (_, var problem) when problem == Errors.WrongType => await owners.RunAsync(Words.Of("del", key)),
@@ -95,7 +93,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     {
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
-        var found = IsUnavailable(problem) ? (await GetAsync(key)).Problem : problem;
+        var found = IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
         if (found != Errors.WrongType && !(IsUnavailable(found) && session is { R: null, W: null })) // rounds have the cluster's quorums
         {
             return problem ?? Reply.Of(result!.IsChanged);
@@ -129,6 +127,15 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         new($"UNKNOWN The new key is written, and the old one may still be there: {failure.Text}");
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<(Value? Value, Reply? Problem)> ReadAsync(Key key, ReadOptions options) =>
+        await store.GetAsync(key, options) switch
+        {
+            ReadOutcome.Found found => (found.Values[^1], null),
+            ReadOutcome.NotFound => (null, null),
+            var outcome => (null, Errors.Of(outcome)),
+        };
+
     // Too few members say what the key holds, but the nearest one may have a collection. A plain delete would leave its elements, and a
     // write on the other side of a partition would show them all again.
     private async ValueTask<Reply> DeleteUnreadAsync(Key key)
@@ -140,7 +147,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
 
     private async ValueTask<Reply> CopyOrMoveAsync(Key from, Key to, bool replaces, bool moves)
     {
-        var (value, problem) = await GetAsync(from);
+        var (value, problem) = await GetForWriteAsync(from);
         if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
         {
             return await MoveCollectionAsync(from, to, replaces);

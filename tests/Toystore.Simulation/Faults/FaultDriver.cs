@@ -45,6 +45,19 @@ internal sealed class FaultDriver
         }
     }
 
+    /// <summary>Cuts the nodes of a mask off from the others for as long as some work takes.</summary>
+    public async Task PartitionAsync(int side, Func<Task> work)
+    {
+        var fault = new Fault(0, default, default, FaultKind.Partition, 0, side, 1);
+        _world.BeginTrouble();
+        _active.Add(fault);
+        Refresh();
+        await work();
+        _active.Remove(fault);
+        Refresh();
+        _world.EndTrouble();
+    }
+
     /// <summary>Ends all faults: everything works again, and every node runs.</summary>
     public async Task EndAsync()
     {

@@ -86,7 +86,8 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
     public void End(CommandOp command, Reply? reply)
     {
         history.End(command);
-        Take(command, reply);
+        command.MayBeStale = reply is Reply.Stale;
+        Take(command, reply is Reply.Stale(var answer) ? answer : reply);
 
         // A node that dies cannot take back what it has sent on, and that is carried out until its deadline.
         command.OverAt = command.EndedAt + (command.Told == Told.Unknown ? (5 * Plan.Timeout) + TimeSpan.FromSeconds(0.2) : TimeSpan.Zero);

@@ -87,6 +87,9 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>True if nothing was wrong anywhere while it ran, so that it has seen all that a strict quorum had.</summary>
     public bool WasUndisturbed { get; set; }
 
+    /// <summary>True if its reply said that it had no quorum.</summary>
+    public bool MayBeStale { get; set; }
+
     /// <summary>True if it is a step, which strict quorums read and write.</summary>
     public bool IsStep => kind is CommandKind.Pop or CommandKind.Move or CommandKind.Increment or CommandKind.WatchedIncrement;
 

@@ -424,9 +424,9 @@ internal sealed class History
     // not, and only one owner is sure.
     private void Learn(ReadOp read)
     {
-        if (read.Heard < read.Needed)
+        if (read.Heard < read.Needed || read.Outcome is { MayBeStale: true })
         {
-            return; // what members that stand in for owners say is not written back before it is given out
+            return; // an answer without R owners is not written back before it is given out
         }
 
         var key = Of(read.Key);

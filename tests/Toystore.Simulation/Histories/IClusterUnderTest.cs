@@ -45,6 +45,9 @@ internal interface IClusterUnderTest
     /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
     BackupPlan? Backups => null;
 
+    /// <summary>True if nodes answer sloppy reads without a quorum.</summary>
+    bool AllowsStaleReads => false;
+
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }
 

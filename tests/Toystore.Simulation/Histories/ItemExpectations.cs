@@ -124,7 +124,8 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
         read.IsStep
         || read.WasUndisturbed
         || (
-            commands.QuorumsOf(read.Key) is var quorums
+            !read.MayBeStale
+            && commands.QuorumsOf(read.Key) is var quorums
             && quorums.Reads >= quorums.Strict.Reads
             && ((!history.IsElastic && cluster.Nodes <= quorums.Copies) || history.Ledger.KeepersSince(read.Key, read.Begin) == 0)
         );

@@ -13,7 +13,7 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
     public int Needed => needed;
 
     /// <summary>Owners that did: fewer than had to, where others had to answer in their place.</summary>
-    public int Heard => Math.Max(0, needed - (Outcome?.StandIns ?? 0));
+    public int Heard => Outcome is { MayBeStale: true } ? 1 : Math.Max(0, needed - (Outcome?.StandIns ?? 0));
 
     /// <summary>The answer; null if there was none.</summary>
     public ReadOutcome? Outcome { get; set; }
@@ -49,7 +49,7 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
         };
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"the read of {Key} by {Who} ({Where}, R = {needed}{(Outcome is { StandIns: > 0 } ? $", {Outcome.StandIns} stand-ins" : "")}) {saw}"
+            $"the read of {Key} by {Who} ({Where}, R = {needed}{(Outcome is { StandIns: > 0 } ? $", {Outcome.StandIns} stand-ins" : "")}{(Outcome is { MayBeStale: true } ? ", stale" : "")}) {saw}"
         );
     }
 }

@@ -28,6 +28,7 @@ internal static class Catalogue
             CollectionMutations.All,
             CounterMutations.All,
             BackupMutations.All,
+            PartitionMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -26,10 +26,12 @@ internal sealed class OracleSet
         _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
         var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
         (Backups, Restores) = (new Backups(cluster, History, items), new Restores(cluster, History));
+        Carts = new CartsKeepItems(cluster);
         History.Oracles = _oracles = [
             new Allocation(cluster),
             new Transfers(cluster, History),
             new Outcomes(cluster, History),
+            new StaleReads(cluster),
             new ConditionalWrites(cluster, History),
             new UniqueDots(cluster, History),
             new DurableWhenTold(cluster, History),
@@ -56,6 +58,7 @@ internal sealed class OracleSet
             new BatchesWhole(cluster, commands, items),
             new NothingLeft(cluster, History, commands),
             new CountersMerge(cluster, History, History.Counters),
+            Carts,
             Restores,
             new Membership(cluster),
             new RolledBackDisks(cluster),
@@ -67,6 +70,9 @@ internal sealed class OracleSet
 
     /// <summary>What clients asked and were told.</summary>
     public History History { get; }
+
+    /// <summary>The items that shopping carts must and must not have.</summary>
+    public CartsKeepItems Carts { get; }
 
     /// <summary>What backups must and must not have.</summary>
     public Backups Backups { get; }

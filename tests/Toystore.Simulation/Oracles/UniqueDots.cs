@@ -32,7 +32,11 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
 
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
-        if (history.Commands.Has(stored.Key) || history.Counters.Find(stored.Key) is not null)
+        if (
+            history.Commands.Has(stored.Key)
+            || history.Counters.Find(stored.Key) is not null
+            || stored.Key.ToString().Contains(Workloads.CartPlan.Prefix, StringComparison.Ordinal)
+        )
         {
             return;
         }

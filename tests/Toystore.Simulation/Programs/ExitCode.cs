@@ -45,6 +45,7 @@ internal static class ExitCode
             FailureKind.Floor => 24,
             FailureKind.Agreement => 25,
             FailureKind.Level => 26,
+            FailureKind.Availability => 27,
             _ => throw new ArgumentOutOfRangeException(
                 nameof(kind),
                 kind,

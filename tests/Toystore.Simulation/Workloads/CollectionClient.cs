@@ -193,11 +193,12 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
 
     private async Task<CommandOp> SendAsync(CommandOp command, Job job)
     {
+        job = client == Operation.LastReader ? job with { RefusesStale = true } : job;
         history.Begin(command);
         history.End(command, await AskAsync(job));
         return command;
     }
 
     private Task<Reply?> AskAsync(Job job) =>
-        cluster.AskNodeAsync<Reply?>(_node, async engine => await engine.Commands.RunAsync(job), null);
+        cluster.AskNodeAsync<Reply?>(_node, async engine => await engine.Commands.RunAsync(job, marksStale: true), null);
 }

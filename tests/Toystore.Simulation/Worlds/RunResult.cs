@@ -60,6 +60,9 @@ internal enum FailureKind
     /// A program of the release before is given what it cannot read, or an operator was told that it can come back, and it cannot.
     /// </summary>
     Level,
+
+    /// <summary>A side of a partition refuses a request that it is promised to serve.</summary>
+    Availability,
 }
 
 /// <summary>What a run came to.</summary>

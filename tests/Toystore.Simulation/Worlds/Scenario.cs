@@ -51,6 +51,11 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     public async Task RunAsync()
     {
         await _upgrades.BeginAsync();
+        if (world.Shape.Carts is { Cut: not 0 and var side })
+        {
+            await new CleanCut(world, _faults, side).RunAsync();
+        }
+
         var watching = Task.WhenAll(
             SampleAsync(),
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
@@ -63,7 +68,9 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         var backups = world.Backups is { } plan ? new BackupOperator(world, plan, workload.Keys) : null;
         var working = workload.RunAsync();
         var backingUp = backups?.RunAsync(() => working.IsCompleted) ?? Task.CompletedTask;
+        var shopping = ShopAsync(workload.Until);
         await working;
+        await shopping;
         await _faults.EndAsync();
         _isOver = true;
         await watching;
@@ -86,6 +93,15 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await node.StopAsync();
         }
     }
+
+    private Task ShopAsync(long until) =>
+        world.Shape.Carts is { } plan
+            ? Task.WhenAll(
+                Enumerable
+                    .Range(0, plan.Clients)
+                    .Select(client => new CartClient(world, $"s{client}").RunAsync(plan, world.For($"shopper {client}"), until))
+            )
+            : Task.CompletedTask;
 
     private async Task SampleAsync()
     {

@@ -57,6 +57,7 @@ internal static class Topologies
             W = shape.W,
             Store = StoreKind.Memory,
             Durability = shape.Durability,
+            StaleReads = shape.AllowsStaleReads,
             RequestsMax = shape.RequestsMax,
             SiblingsMax = shape.SiblingsMax,
             ScrubPause = ScrubPause,

@@ -148,6 +148,8 @@ internal sealed class World : IClusterUnderTest
 
     public BackupPlan? Backups => Shape.Backups;
 
+    public bool AllowsStaleReads => Shape.AllowsStaleReads;
+
     public WriteDurability Durability => Shape.Durability;
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;

@@ -72,9 +72,12 @@ internal abstract partial record PeerRequest
     /// </summary>
     public sealed record RunJobs(Slot Slot, ReadOnlyMemory<byte> Jobs) : PeerRequest
     {
+        /// <summary>True if the receiver is to answer reads from its own copy when it cannot get a quorum, and to say so.</summary>
+        public bool AcceptsStale { get; init; }
+
         internal override FrameType Type => FrameType.RunJobs;
 
-        internal override long PayloadBound => Jobs.Length;
+        internal override long PayloadBound => Jobs.Length + 1;
 
         internal override string SpanName => "coordinate.commands";
 
@@ -84,9 +87,18 @@ internal abstract partial record PeerRequest
         {
             to.U16(Slot.Index);
             to.Bytes(Jobs.Span);
+            if (AcceptsStale)
+            {
+                to.Bool(true);
+            }
         }
 
-        internal static PeerRequest Parse(ref ByteReader from) => new RunJobs(from.Slot(), from.Bytes());
+        internal static PeerRequest Parse(ref ByteReader from)
+        {
+            var jobs = new RunJobs(from.Slot(), from.Bytes()) { AcceptsStale = !from.IsAtEnd };
+            from.Require(!jobs.AcceptsStale || from.Bool());
+            return jobs;
+        }
     }
 }
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Components.Web;
 using Microsoft.AspNetCore.Components.Web.HtmlRendering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using MudBlazor.Services;
 
 namespace Toystore.Tests.Server.Console;
 
@@ -22,6 +23,8 @@ internal sealed class DrawnPart : IAsyncDisposable
             .AddSingleton(store)
             .AddSingleton<Toystore.Server.Console.Visitor>()
             .AddSingleton(TimeProvider.System)
+            .AddLogging()
+            .AddMudLocalization()
             .BuildServiceProvider();
         _renderer = new HtmlRenderer(_services, NullLoggerFactory.Instance);
         _parameters = parameters;

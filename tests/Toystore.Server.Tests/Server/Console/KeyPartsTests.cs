@@ -30,6 +30,21 @@ public sealed class KeyPartsTests
     }
 
     [Fact]
+    public async Task A_listing_that_has_failed_is_not_shown_as_no_keys()
+    {
+        var store = new Toystore.Node.WaitingStore("Too few owners answered.");
+        Dictionary<string, object?> parameters = new() { ["Place"] = new KeyPlace("", "", null), ["Prefix"] = Array.Empty<byte>() };
+        await using var tree = await DrawnPart.DrawAsync<KeyTree>(store, parameters);
+        await using var conflicts = await DrawnPart.DrawAsync<KeyConflicts>(store, parameters);
+        Assert.All([await tree.HtmlAsync(), await conflicts.HtmlAsync()], html =>
+        {
+            Assert.Contains("The keys could not be listed", html, StringComparison.Ordinal);
+            Assert.Contains("Too few owners answered.", html, StringComparison.Ordinal);
+            Assert.DoesNotContain("so far", html, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public async Task A_key_whose_values_were_merged_is_no_conflict_any_more()
     {
         _store.Put("cart", "bread"u8.ToArray(), "milk"u8.ToArray());

@@ -289,7 +289,9 @@ internal static class PeerGen
             .Array[1, 4]
             .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
         Gen.Select(Key, Bytes, (key, from) => (PeerRequest)new PeerRequest.ScanElements(key, from)),
-        Gen.Select(Key, Bytes, (key, jobs) => (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs)),
+        Gen.Select(Key, Bytes, Gen.Bool, (key, jobs, acceptsStale) =>
+            (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs) { AcceptsStale = acceptsStale }
+        ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>

@@ -1,0 +1,119 @@
+using System.Text.Json.Serialization.Metadata;
+using Toystore.Core;
+using Toystore.Core.Placement;
+
+namespace Toystore;
+
+/// <summary>One read-modify-write of a JSON object.</summary>
+/// <remarks>
+/// While a quorum of owners answers, the write is conditional, and the update starts again if another client was faster. An update that can
+/// merge has a second way, Dynamo's (§4.4): it writes a sibling with the context of whatever it could read. That context covers only the
+/// values that went into the new one, so the write replaces nothing unseen, however little was read.
+/// </remarks>
+internal sealed class ObjectUpdate<T>(
+    IToystore store,
+    Key key,
+    JsonTypeInfo<T> type,
+    Func<T, T, T>? merge,
+    ReadOptions? readOptions,
+    WriteOptions? writeOptions,
+    TimeProvider time
+)
+{
+    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
+
+    private readonly ReadOptions _read = readOptions?.Policy is null or ConflictPolicy.Siblings
+        ? (readOptions ?? new()) with
+        {
+            Policy = ConflictPolicy.Siblings,
+            Sloppy = readOptions?.Sloppy ?? merge is not null,
+        }
+        : throw new ArgumentException("An update reads all concurrent values: leave out Policy.", nameof(readOptions));
+
+    private readonly WriteOptions _write = writeOptions
+        is null
+            or { Context: null, Precondition: null, RequestId: null, Policy: null or ConflictPolicy.Siblings }
+        ? (writeOptions ?? new()) with
+        {
+            Policy = merge is null ? writeOptions?.Policy : ConflictPolicy.Siblings,
+        }
+        : throw new ArgumentException(
+            "An update sets Context, Precondition, RequestId and Policy itself: leave them out, or call PutAsync.",
+            nameof(writeOptions)
+        );
+
+    /// <summary>Applies a change, and returns the object that was written.</summary>
+    /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown.</exception>
+    public async ValueTask<T> RunAsync(Func<T?, T> change, CancellationToken cancellationToken)
+    {
+        for (var began = time.GetTimestamp(); ; )
+        {
+            var (values, context, hasQuorum) = await ReadAsync(cancellationToken);
+            var changed = change(JsonObjects.FromValues(key, values, type, merge));
+            var value = JsonObjects.ToValue(changed, type) with { ExpiresAt = values.Count == 0 ? null : values[^1].ExpiresAt };
+            var options = _write with { Context = context, RequestId = Guid.CreateVersion7(time.GetUtcNow()) };
+            var (outcome, mayBeDone) = (default(WriteOutcome), false);
+            if (hasQuorum || merge is null)
+            {
+                Precondition unchanged = values.Count == 0 ? new Precondition.Absent() : new Precondition.Unchanged(context!.Value);
+                (outcome, mayBeDone) = await PutAsync(value, options with { Precondition = unchanged }, cancellationToken);
+
+                // After an unknown outcome, starting again could apply the change twice.
+                var isOverloaded = outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Overloaded };
+                if ((isOverloaded || outcome is WriteOutcome.PreconditionFailed) && !mayBeDone && time.GetElapsedTime(began) <= RetryFor)
+                {
+                    await Task.Delay(isOverloaded ? OverloadPause : TimeSpan.Zero, time, cancellationToken);
+                    continue;
+                }
+            }
+
+            if (merge is not null && outcome is not (WriteOutcome.Done or WriteOutcome.Invalid))
+            {
+                (outcome, var siblingMayBeDone) = await PutAsync(value, options, cancellationToken);
+                mayBeDone |= siblingMayBeDone;
+            }
+
+            return outcome is WriteOutcome.Done ? changed
+                : mayBeDone
+                    ? throw new ToystoreException(
+                        $"Nobody knows yet whether {key} was changed. Read it before you change it again.",
+                        mayBeDone: true
+                    )
+                : throw ToystoreException.Of(key, outcome!);
+        }
+    }
+
+    // An update that may write a sibling settles for one copy if R cannot be had, and for none if that cannot be had either.
+    private async ValueTask<(IReadOnlyList<Value> Values, ContextToken? Context, bool HasQuorum)> ReadAsync(
+        CancellationToken cancellationToken
+    )
+    {
+        var outcome = await store.GetAsync(key, _read, cancellationToken);
+        var hasQuorum = outcome is { StandIns: 0, MayBeStale: false } and not ReadOutcome.Unavailable;
+        var settlesForLess = merge is not null && _read.Sloppy == true;
+        if (outcome is ReadOutcome.Unavailable && settlesForLess)
+        {
+            outcome = await store.GetAsync(key, _read with { R = 1 }, cancellationToken);
+        }
+
+        return outcome switch
+        {
+            ReadOutcome.Found found => (found.Values, found.Context, hasQuorum),
+            ReadOutcome.NotFound nothing => ([], nothing.Context, hasQuorum),
+            ReadOutcome.Unavailable when settlesForLess => ([], null, false),
+            _ => throw ToystoreException.Of(key, outcome),
+        };
+    }
+
+    // Sends a write, and once more if its outcome is unknown: by its request id it is the same write.
+    private async ValueTask<(WriteOutcome Outcome, bool MayBeDone)> PutAsync(
+        Value value,
+        WriteOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        var outcome = await store.PutAsync(key, value, options, cancellationToken);
+        return outcome is WriteOutcome.Unknown ? (await store.PutAsync(key, value, options, cancellationToken), true) : (outcome, false);
+    }
+}

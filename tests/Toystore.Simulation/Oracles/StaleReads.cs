@@ -1,0 +1,29 @@
+using Toystore.Simulation.Histories;
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Oracles;
+
+/// <summary>
+/// Only a sloppy read without an R of its own is answered without a quorum, only where the setting allows it, and never with "not found".
+/// The other oracles hold an answer that is not marked as stale to all that a quorum promises.
+/// </summary>
+internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
+{
+    public void Ended(Operation operation)
+    {
+        var problem = operation switch
+        {
+            not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
+            _ when !cluster.AllowsStaleReads => "the setting is off",
+            ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
+            CommandOp { Kind: not CommandKind.Read } => "it is no plain read",
+            ReadOp { Outcome: ReadOutcome.NotFound } or CommandOp { Told: Told.Done, Shown.Count: 0, Number: 0 } =>
+                "it says that the key does not exist",
+            _ => null,
+        };
+        if (problem is not null)
+        {
+            cluster.Violations.Add(FailureKind.Outcome, nameof(StaleReads), $"An answer had no quorum, although {problem}: {operation}.");
+        }
+    }
+}

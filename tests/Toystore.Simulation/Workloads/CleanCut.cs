@@ -1,0 +1,113 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Collections;
+using Toystore.Node.Commands;
+using Toystore.Node.Peers;
+using Toystore.Simulation.Faults;
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Workloads;
+
+/// <summary>
+/// A partition of a healthy cluster into two sides of at least W nodes each, with no other fault. Once each side has declared the other
+/// dead, both have to go on: every cart takes an item on each side, and every key with an owner on a side is read there.
+/// </summary>
+internal sealed class CleanCut(World world, FaultDriver faults, int side)
+{
+    private const int Keys = 30; // carts, strings and sets each
+    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly CartClient _client = new(world, "cut");
+    private readonly List<int>[] _sides =
+    [
+        [.. Enumerable.Range(0, world.Nodes.Count).Where(node => ((side >> node) & 1) == 1)],
+        [.. Enumerable.Range(0, world.Nodes.Count).Where(node => ((side >> node) & 1) == 0)],
+    ];
+
+    /// <summary>Fills the cluster, cuts it, works on both sides, and heals it.</summary>
+    public async Task RunAsync()
+    {
+        await UntilAsync("the sides have met", PeerState.Up);
+        for (var index = 0; index < Keys; index++)
+        {
+            // Every third cart is new in the partition.
+            Require($"filling cart {index}", index % 3 == 0 ? null : await _client.AddAsync(CartClient.KeyOf(index), node: 0));
+            Require($"writing {StringOf(index)}", await RunAsync(0, Words.Of("set", StringOf(index), "value"), Reply.Ok));
+            Require($"writing {SetOf(index)}", await RunAsync(0, Words.Of("sadd", SetOf(index), "member"), Reply.One));
+        }
+
+        await world.Loop.PassAsync(Pause); // for the owners beyond W
+        await faults.PartitionAsync(side, async () =>
+        {
+            await UntilAsync("each side has declared the other dead", PeerState.Refusing);
+            foreach (var nodes in _sides)
+            {
+                await WorkAsync(nodes);
+            }
+        });
+    }
+
+    private static Key StringOf(int index) => (Key)$"{CartPlan.Prefix}string:{index}";
+
+    private static Key SetOf(int index) => (Key)$"{CartPlan.Prefix}set:{index}";
+
+    private async Task WorkAsync(List<int> nodes)
+    {
+        for (var index = 0; index < Keys; index++)
+        {
+            var (node, text, set) = (nodes[index % nodes.Count], StringOf(index), SetOf(index));
+            var through = $"through {world.Nodes[node].Id}";
+            Require($"adding to cart {index} {through}", await _client.AddAsync(CartClient.KeyOf(index), node));
+            if (HasOwnerAmong(nodes, text))
+            {
+                var outcome = await world.AskAsync<ReadOutcome?>(node, async store => await store.GetAsync(text), null);
+                Require($"reading {text} {through}", outcome is ReadOutcome.Found ? null : $"{outcome}");
+            }
+
+            if (HasOwnerAmong(nodes, set))
+            {
+                Require($"reading {set} {through}", await RunAsync(node, Words.Of("sismember", set, "member"), Reply.One));
+            }
+        }
+    }
+
+    private bool HasOwnerAmong(List<int> nodes, Key key) =>
+        world.Ring.Owners(Slot.Of(key)).ToArray().Any(owner => nodes.Exists(node => world.Nodes[node].Id == owner));
+
+    // Returns null if a command has the expected reply, and otherwise its reply.
+    private async Task<string?> RunAsync(int node, Words command, Reply expected)
+    {
+        var job = new Job([command.Kept()]);
+        var reply = await world.AskNodeAsync<Reply?>(node, async engine => await engine.Commands.RunAsync(job), null);
+        return reply == expected ? null : $"{reply}";
+    }
+
+    // Waits until every node sees every node of the other side in a state.
+    private async Task UntilAsync(string what, PeerState state)
+    {
+        for (var until = world.Loop.Now + Bound.Ticks; !IsSo() && world.Loop.Now < until; )
+        {
+            await world.Loop.PassAsync(Pause);
+        }
+
+        Require($"waiting until {what}", IsSo() ? null : $"not so after {Bound}");
+        await world.Loop.PassAsync(Pause);
+
+        bool IsSo() => _sides[0].All(one => _sides[1].All(other => Sees(one, other) && Sees(other, one)));
+
+        bool Sees(int one, int other) => world.EngineOf(one)?.Peers.Health(world.Nodes[other].Id).State == state;
+    }
+
+    private void Require(string what, string? problem)
+    {
+        if (problem is not null)
+        {
+            world.Violations.Add(
+                FailureKind.Availability,
+                nameof(CleanCut),
+                $"With no fault but a partition of side {side:b}, {what} has failed: {problem}"
+            );
+        }
+    }
+}
