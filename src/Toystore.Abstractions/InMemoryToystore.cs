@@ -10,7 +10,9 @@ namespace Toystore;
 /// </summary>
 /// <param name="time">The clock for expiry; the system's clock if null.</param>
 /// <param name="policy">The policy for concurrent writes, unless a call names another one.</param>
-public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings) : IToystore
+public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings)
+    : IToystore,
+        IHasClock
 {
     private static readonly ClusterId Cluster = new(new Guid("746f7973-746f-4265-a06d-656d6f727921"));
 
@@ -18,6 +20,9 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
     private readonly Lock _lock = new(); // guards the clock, the containers and the collections
     private readonly HybridClock _clock = new(new ActorId(new NodeId(1), 1), default, TimeSpan.Zero);
     private readonly Dictionary<Key, Container> _containers = [];
+
+    /// <inheritdoc/>
+    TimeProvider IHasClock.Clock => _time;
 
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)

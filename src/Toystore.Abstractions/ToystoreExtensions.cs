@@ -202,7 +202,7 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken
     )
     {
-        var now = TimeProvider.System.GetUtcNow();
+        var now = ((store as IHasClock)?.Clock ?? TimeProvider.System).GetUtcNow();
         var outcome = await store.PutAsync(
             key,
             value with

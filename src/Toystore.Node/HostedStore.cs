@@ -8,9 +8,12 @@ namespace Toystore.Node;
 /// The store as the hosting application sees it. Requests that come before the node has started wait for the start, and their callers
 /// continue on the thread pool.
 /// </summary>
-internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time) : IToystore
+internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time) : IToystore, IHasClock
 {
     private readonly StartingStore _starting = new(node, options.Value.Timeout, time);
+
+    /// <inheritdoc/>
+    public TimeProvider Clock => time;
 
     private IToystore Store => node.IsStarting ? _starting : node;
 

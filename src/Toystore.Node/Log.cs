@@ -8,7 +8,7 @@ namespace Toystore.Node;
 internal static partial class Log
 {
     [LoggerMessage(1, LogLevel.Information, "Node {Node} of cluster {Cluster} is up at {Peer}, with its data in {Store}: {Topology}")]
-    public static partial void Started(ILogger logger, NodeId node, ClusterId cluster, Endpoint peer, string store, Topology topology);
+    public static partial void Started(ILogger logger, NodeId node, ClusterId cluster, string peer, string store, Topology topology);
 
     [LoggerMessage(9, LogLevel.Information, "Node {Node} of cluster {Cluster} listens at {Peer}, and waits until it can serve. {Why}")]
     public static partial void Waits(ILogger logger, NodeId node, ClusterId cluster, Endpoint peer, string why);

@@ -17,6 +17,9 @@ internal sealed class LoneNode(IServiceProvider services) : IPostConfigureOption
     /// <summary>The directory of the data during development; hidden, so that no build takes its files for sources.</summary>
     public const string DevelopmentDirectory = ".toystore";
 
+    /// <summary>The peer address in the topology. The node listens there only if others could join it (<see cref="NoNetwork"/>).</summary>
+    public const string DefaultPeer = "127.0.0.1:9101";
+
     private readonly Guid _chance = new(RandomNumberGenerator.GetBytes(16));
 
     /// <inheritdoc/>
@@ -35,7 +38,8 @@ internal sealed class LoneNode(IServiceProvider services) : IPostConfigureOption
         var self = options.Members[0];
         options.NodeId = Or(options.NodeId, Or(self.Id, "n1"));
         self.Id = Or(self.Id, options.NodeId);
-        self.Peer = Or(self.Peer, "127.0.0.1:9101");
+        options.IsStandalone = self.Peer.Length == 0 && string.IsNullOrEmpty(self.Http) && options.ClusterId.Length == 0;
+        self.Peer = Or(self.Peer, DefaultPeer);
         if (
             options.Store == StoreKind.RocksDb
             && options.OpenStore is null

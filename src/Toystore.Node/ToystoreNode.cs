@@ -28,6 +28,7 @@ namespace Toystore.Node;
 public sealed partial class ToystoreNode
     : IHostedService,
         IToystore,
+        IHasClock,
         IClusterView,
         IClusterInspection,
         IClusterKeys,
@@ -106,6 +107,9 @@ public sealed partial class ToystoreNode
                     { IsFaulted: true } up => $"The node could not start: {up.Exception!.InnerException!.Message}",
                     _ => node.Agreement.Problem ?? "The node is starting.",
                 };
+
+    /// <inheritdoc/>
+    TimeProvider IHasClock.Clock => _time;
 
     /// <inheritdoc/>
     public bool IsGone => _node?.Departure is not null;
@@ -226,10 +230,11 @@ public sealed partial class ToystoreNode
             QueuedBytesMax = MemoryShares.OfProcess.PeerQueue,
             ServedBytesMax = MemoryShares.OfProcess.PeerRequests,
         };
-        var (transport, gossip) = (
-            new TcpTransport(_loggers) { Loops = _options.Loops },
-            new UdpGossip(setup.ListenPeer ?? setup.Ring.Member(setup.Self)!.PeerEndpoint, _time, _loggers.CreateLogger<UdpGossip>())
-        );
+        var hasPort = !await NoNetwork.SuitsAsync(_options, setup, store, _time, cancellationToken);
+        IPeerTransport transport = hasPort ? new TcpTransport(_loggers) { Loops = _options.Loops } : new NoNetwork();
+        IGossipTransport gossip = hasPort
+            ? new UdpGossip(setup.ListenPeer ?? setup.Ring.Member(setup.Self)!.PeerEndpoint, _time, _loggers.CreateLogger<UdpGossip>())
+            : new NoNetwork();
         var network = new PeerNetwork(
             peers,
             setup.Topology,
@@ -264,7 +269,7 @@ public sealed partial class ToystoreNode
         {
             await node.StartAsync(cancellationToken);
             (_store, _node, _meter, _standstill) = (store, node, meter, new Standstill(_time, _options.Timeout));
-            var saying = SayAsync(node, () =>
+            var saying = SayAsync(node, hasPort, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
             var patience = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
@@ -315,21 +320,17 @@ public sealed partial class ToystoreNode
             ];
 
     // A node that founds its cluster may come up long after the host.
-    private async Task SayAsync(NodeLifetime node, Action whenUp)
+    private async Task SayAsync(NodeLifetime node, bool hasPort, Action whenUp)
     {
         try
         {
             await node.Up;
             if (node.Engine?.Snapshot is { } snapshot)
             {
-                Log.Started(
-                    _logger,
-                    snapshot.Self,
-                    snapshot.ClusterId,
-                    snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint,
-                    StorePlace,
-                    snapshot.Topology
-                );
+                var peer = hasPort
+                    ? $"{snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint}"
+                    : "no port (others can join once it has a Peer address)";
+                Log.Started(_logger, snapshot.Self, snapshot.ClusterId, peer, StorePlace, snapshot.Topology);
                 whenUp();
             }
         }

@@ -38,6 +38,9 @@ public sealed class ToystoreOptions
     /// </summary>
     public string? ListenPeer { get; set; }
 
+    /// <summary>True for a single node that was given no address or cluster id by which another node could join it.</summary>
+    internal bool IsStandalone { get; set; }
+
     /// <summary>
     /// The number of copies of each key: 1..16, default 3. A cluster of fewer members keeps as many copies as it has members.
     /// </summary>

@@ -53,17 +53,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     public async Task The_program_of_the_page_for_applications_keeps_and_updates_an_object()
     {
         using var browser = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
-        Keep(
-            feed.Start(
-                PackageFeed.Page,
-                "--urls",
-                $"{browser.BaseAddress}",
-                "--environment",
-                "Development",
-                "--Toystore:Members:0:Peer",
-                $"127.0.0.1:{FreePorts.Take(1)[0]}"
-            )
-        );
+        Keep(feed.Start(PackageFeed.Page, "--urls", $"{browser.BaseAddress}", "--environment", "Development"));
         await AnswersAsync(browser, "/carts/ann");
         (await browser.PostAsync("/carts/ann/eggs", null, Cancel)).EnsureSuccessStatusCode();
         (await browser.PostAsync("/carts/ann/milk", null, Cancel)).EnsureSuccessStatusCode();

@@ -127,6 +127,19 @@ public sealed class ToystoreExtensionsTests
         });
 
     [Fact]
+    public async Task A_time_to_live_counts_from_the_clock_of_the_store()
+    {
+        var time = new FakeTimeProvider();
+        var store = new InMemoryToystore(time);
+        await store.SetAsync("text", "v", TimeSpan.FromSeconds(10), Cancel);
+        await store.SetAsync("object", 7, TimeSpan.FromSeconds(10), Cancel);
+        time.Advance(TimeSpan.FromSeconds(9));
+        Assert.Equal(("v", 7), (await store.GetStringAsync("text", Cancel), await store.GetAsync<int>("object", Cancel)));
+        time.Advance(TimeSpan.FromSeconds(2));
+        Assert.False(await store.ExistsAsync("text", Cancel) || await store.ExistsAsync("object", Cancel));
+    }
+
+    [Fact]
     public async Task A_value_that_expires_is_gone_and_stays_so_through_an_update()
     {
         var time = new FakeTimeProvider();
