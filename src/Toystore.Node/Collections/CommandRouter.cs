@@ -14,7 +14,6 @@ namespace Toystore.Node.Collections;
 /// </summary>
 internal sealed class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs) : ICommandRunner
 {
-    private const int FetchesAtOnce = 64;
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30); // a silent member is declared dead long before
 
@@ -208,27 +207,19 @@ internal sealed class CommandRouter(CoordinationParts parts, Router router, JobR
 
     private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, Job job)
     {
-        var dumps = new List<(Key, Reply)>();
-        foreach (var some in keys.Distinct().Chunk(FetchesAtOnce))
-        {
-            var replies = await Task.WhenAll(
-                some.Select(key =>
-                    jobs.RunAsync(
-                            Slot.Of(key),
-                            new Job([Words.Of(NodeCommands.Dump, key).Kept()]) { IsStrict = job.IsStrict, RefusesStale = !job.MayBeStale }
-                        )
-                        .AsTask()
-                )
-            );
-            replies = Array.ConvertAll(replies, Unmarked);
-            dumps.AddRange(
-                replies.FirstOrDefault(static reply => reply is Reply.Error) is { } problem
-                    ? throw new CommandException(problem)
-                    : some.Zip(replies)
-            );
-        }
+        var distinct = keys.Distinct().ToList();
+        var dumps = await new OrderedReads(distinct.Count, DumpAsync).WholeAsync([]);
+        return dumps is Reply.Array(var all) ? [.. distinct.Zip(all)] : throw new CommandException(dumps);
 
-        return dumps;
+        async ValueTask<Reply> DumpAsync(int index)
+        {
+            var dump = new Job([Words.Of(NodeCommands.Dump, distinct[index]).Kept()])
+            {
+                IsStrict = job.IsStrict,
+                RefusesStale = !job.MayBeStale,
+            };
+            return Unmarked(await jobs.RunAsync(Slot.Of(distinct[index]), dump));
+        }
     }
 
     // `changes` has a wait for each key, which ends with the key's version. The first one ends at once, since no version is known. While

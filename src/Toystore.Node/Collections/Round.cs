@@ -15,7 +15,7 @@ namespace Toystore.Node.Collections;
 internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, Slot slot, Deadline deadline)
 {
     private const int KeysMax = 100_000; // that one job may open by and by
-    private const int ReplacedBytesMax = 32 << 20; // later jobs wait for the next round
+    private const int ChangedBytesMax = 32 << 20; // later jobs wait for the next round
     private const int RepliesBytesMax = 4 << 20; // the later jobs of that batch do, too
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
@@ -52,7 +52,7 @@ internal sealed partial class Round(RoundParts parts, ClusterSnapshot cluster, S
     /// <summary>True if jobs that only remove share no commit with others, since other owners may be too full for those.</summary>
     public bool SeparatesRemovals { get; init; }
 
-    private bool IsFull => _keys.Journal.Count >= Committer.RecordsMax / 4 || _keys.ReplacedBytes >= ReplacedBytesMax;
+    private bool IsFull => _keys.Journal.Count >= Committer.RecordsMax / 4 || _keys.ReplacedBytes + _keys.AddedBytes >= ChangedBytesMax;
 
     /// <summary>
     /// Runs batches of jobs. Returns for each the replies of its first jobs; those after them have not run, and are to be sent again.
