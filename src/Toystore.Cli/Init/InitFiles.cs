@@ -100,6 +100,7 @@ internal sealed class InitFiles(string directory)
         $$"""
             {
               "clusterId": "{{new Guid(RandomNumberGenerator.GetBytes(16))}}",
+              "staleReads": "on",
               "policies": [ { "prefix": "", "policy": "replace" } ],
               "members": [
                 {{string.Join(

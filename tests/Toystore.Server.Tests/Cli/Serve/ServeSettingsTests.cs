@@ -19,6 +19,14 @@ public sealed class ServeSettingsTests
     private static readonly ClusterId Made = new(new Guid("ffffffff-0000-0000-0000-000000000001"));
 
     [Fact]
+    public void Stale_reads_are_off_unless_a_setting_turns_them_on()
+    {
+        var file = File.Replace("\"n\": 3,", "\"n\": 3, \"staleReads\": \"on\",", StringComparison.Ordinal);
+        Assert.False(Read(File, [], ("id", "n1"), ("data", "/d")).Options().StaleReads);
+        Assert.True(Read(file, [], ("id", "n1"), ("data", "/d")).Options().StaleReads);
+    }
+
+    [Fact]
     public void A_file_and_an_id_are_enough()
     {
         var settings = Read(File, [], ("id", "n2"), ("data", "/d/n2"));
