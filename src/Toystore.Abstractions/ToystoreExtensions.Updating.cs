@@ -46,8 +46,8 @@ public static partial class ToystoreExtensions
     ) => UpdateAsync(store, key, change, type, merge, null, null, cancellationToken);
 
     /// <summary>
-    /// Changes an object that is stored as JSON, as <see cref="UpdateAsync{T}(IToystore, Key, Func{T, T}, Func{T, T, T},
-    /// CancellationToken)"/> does, with quorums, timeouts and a durability of its own. A timeout applies to each read or write.
+    /// Changes an object as <see cref="UpdateAsync{T}(IToystore, Key, Func{T, T}, Func{T, T, T}, CancellationToken)"/> does, with
+    /// quorums, timeouts and a durability of its own. A timeout applies to each read or write.
     /// </summary>
     /// <remarks>With <see cref="ReadOptions.Sloppy"/> set to false the update fails unless R owners answer its read.</remarks>
     /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown

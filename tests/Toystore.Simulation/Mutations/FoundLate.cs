@@ -103,6 +103,7 @@ internal static class FoundLate
         ["unreadable-written-over"] = 422,
         ["whole-with-w-silent"] = 19_000_026,
         ["write-forgets-stored"] = 6,
+        ["update-replaces-unseen"] = 23_000_008,
         ["zone-moves-nothing"] = 3_000_096,
         ["lost-forward-is-not-done"] = 10,
     };

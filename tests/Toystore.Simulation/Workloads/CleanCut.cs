@@ -10,7 +10,8 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// A partition of a healthy cluster into two sides of at least W nodes each, with no other fault. Once each side has declared the other
-/// dead, both have to go on: every cart takes an item on each side, and every key with an owner on a side is read there.
+/// dead, both have to go on: every cart takes an item on each side, and every key with an owner on a side is read there. Only R
+/// owners say that a key does not exist.
 /// </summary>
 internal sealed class CleanCut(World world, FaultDriver faults, int side)
 {
@@ -46,11 +47,14 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
                 await WorkAsync(nodes);
             }
         });
+        await UntilAsync("the sides have met again", PeerState.Up);
     }
 
     private static Key StringOf(int index) => (Key)$"{CartPlan.Prefix}string:{index}";
 
     private static Key SetOf(int index) => (Key)$"{CartPlan.Prefix}set:{index}";
+
+    private static Key AbsentOf(int index) => (Key)$"{CartPlan.Prefix}absent:{index}";
 
     private async Task WorkAsync(List<int> nodes)
     {
@@ -59,21 +63,33 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             var (node, text, set) = (nodes[index % nodes.Count], StringOf(index), SetOf(index));
             var through = $"through {world.Nodes[node].Id}";
             Require($"adding to cart {index} {through}", await _client.AddAsync(CartClient.KeyOf(index), node));
-            if (HasOwnerAmong(nodes, text))
+            if (OwnersAmong(nodes, text) > 0)
             {
                 var outcome = await world.AskAsync<ReadOutcome?>(node, async store => await store.GetAsync(text), null);
                 Require($"reading {text} {through}", outcome is ReadOutcome.Found ? null : $"{outcome}");
             }
 
-            if (HasOwnerAmong(nodes, set))
+            if (
+                OwnersAmong(nodes, AbsentOf(index)) < world.Shape.R
+                && await RunAsync(node, Words.Of("scard", AbsentOf(index)), Reply.Zero) is null
+            )
+            {
+                world.Violations.Add(
+                    FailureKind.Outcome,
+                    nameof(CleanCut),
+                    $"Fewer than R owners say {through} that {AbsentOf(index)} does not exist."
+                );
+            }
+
+            if (OwnersAmong(nodes, set) > 0)
             {
                 Require($"reading {set} {through}", await RunAsync(node, Words.Of("sismember", set, "member"), Reply.One));
             }
         }
     }
 
-    private bool HasOwnerAmong(List<int> nodes, Key key) =>
-        world.Ring.Owners(Slot.Of(key)).ToArray().Any(owner => nodes.Exists(node => world.Nodes[node].Id == owner));
+    private int OwnersAmong(List<int> nodes, Key key) =>
+        world.Ring.Owners(Slot.Of(key)).ToArray().Count(owner => nodes.Exists(node => world.Nodes[node].Id == owner));
 
     // Returns null if a command has the expected reply, and otherwise its reply.
     private async Task<string?> RunAsync(int node, Words command, Reply expected)
