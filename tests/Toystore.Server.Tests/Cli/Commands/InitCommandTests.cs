@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Toystore.Cli.Serve;
 using Toystore.Core.Placement;
+using Toystore.Tests.Cli.Serve;
 using YamlDotNet.RepresentationModel;
 
 namespace Toystore.Tests.Cli.Commands;
@@ -54,6 +55,7 @@ public sealed class InitCommandTests : IDisposable
             (_started!.Id.ToString(), _started.Members.Count, _started.Self.Peer.Host, $"{_started.Self.Http} {_started.Self.Redis}")
         );
         Assert.Equal(new PrefixPolicy("", ConflictPolicy.Replace), Assert.Single(_started.Policies));
+        Assert.True(_started.Options().StaleReads);
         Assert.Equal(64, Assert.Single(_started.Tokens).Length);
         Assert.Equal(32, Convert.FromBase64String(Assert.Single(_started.ClusterKeys)).Length);
     }
