@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Toystore.Cli.Dev;
+using Toystore.Cli.Serve;
 using Toystore.Storage;
 
 namespace Toystore.Cli.Commands;
@@ -99,7 +100,12 @@ internal static class DevCommand
                 }
             }
 
-            return await new DevSupervisor(terminal, layout, cluster, TimeProvider.System).RunAsync(cancellationToken);
+            var tokens = new EnvironmentSettings(terminal.Environment).Find(SettingNames.Token);
+            var supervisor = new DevSupervisor(terminal, layout, cluster, TimeProvider.System)
+            {
+                Tokens = tokens.Count == 0 ? null : (tokens[0].Origin, tokens.Count),
+            };
+            return await supervisor.RunAsync(cancellationToken);
         });
         return command;
     }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Spectre.Console;
-using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Dev;
 
@@ -19,6 +18,9 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
 
     private readonly Dictionary<string, ProcessMark?> _seen = new(StringComparer.Ordinal);
     private readonly HashSet<string> _gone = new(StringComparer.Ordinal); // nodes that are no longer members
+
+    /// <summary>The environment variable from which the nodes inherit tokens, and the number of those; null if it is not set.</summary>
+    public (string Variable, int Count)? Tokens { get; init; }
 
     /// <summary>Starts the nodes, prints their addresses, and reports nodes that end or start. Returns the exit code.</summary>
     public async Task<int> RunAsync(CancellationToken cancellationToken)
@@ -97,10 +99,10 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         terminal.Tables.Write(table);
         var (first, last) = (members[0], members[^1]);
         var (curl, redis) = ("curl", "redis-cli");
-        if (new EnvironmentSettings(terminal.Environment).Find(SettingNames.Token) is [{ Origin: var variable }, ..] tokens)
+        if (Tokens is var (variable, count))
         {
             // The nodes inherit the variable. The hints name it, since its value is a secret.
-            var token = tokens.Count == 1 ? $"${variable}" : $"${{{variable}%%;*}}";
+            var token = count == 1 ? $"${variable}" : $"${{{variable}%%;*}}";
             (curl, redis) = ($"curl -H \"Authorization: Bearer {token}\"", $"REDISCLI_AUTH=\"{token}\" redis-cli");
             terminal.Output.WriteLine(
                 $"{variable} is set, so the nodes require that token: set it in your other terminals too. For a cluster without one: unset {variable}"
