@@ -35,8 +35,8 @@ public sealed class PeerTlsTests : RealProcessTests
         Assert.True(Assert.Single(found.Values).Bytes.Span.SequenceEqual(value));
     }
 
-    // It takes minutes, and so runs only on request: -explicit only -class '*.PeerTlsTests' -showLiveOutput
-    [Fact(Explicit = true)]
+    [Fact]
+    [FullCheck] // takes minutes
     public async Task No_request_fails_twice_while_five_nodes_go_from_plain_to_require()
     {
         var cluster = NewCluster(new ClusterShape(5));

@@ -72,6 +72,7 @@ public sealed class CounterTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void While_the_owners_change_and_some_hear_of_it_later_than_others(int seed) =>
         TestCluster.Run(
             new ClusterShape(Members: 5),
