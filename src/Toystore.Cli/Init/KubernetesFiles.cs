@@ -88,7 +88,7 @@ internal static class KubernetesFiles
                 files: [cluster.json]
             secretGenerator:
               - name: toystore
-                envs: [toystore.env]
+                env: toystore.env # unlike `envs`, this also works with the kubectl of Debian 12
             """;
 
     private static string NodePorts(ServeMember member, int index) =>

@@ -106,7 +106,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal("default", Text(all["namespace"]));
         Assert.Equal(
             ["toystore.yaml", "cluster.json", "toystore.env"],
-            [Text(all["resources"][0]), Text(all["configMapGenerator"][0]["files"][0]), Text(all["secretGenerator"][0]["envs"][0])]
+            [Text(all["resources"][0]), Text(all["configMapGenerator"][0]["files"][0]), Text(all["secretGenerator"][0]["env"])]
         );
         Assert.All((string[])["toystore.yaml", "cluster.json", "toystore.env"], file => Assert.True(File.Exists(In(file)), file));
     }
