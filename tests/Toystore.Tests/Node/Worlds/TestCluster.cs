@@ -105,7 +105,8 @@ internal sealed class TestCluster
         }
 
         shape.Set?.Invoke(_options);
-        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {_options.Policies.Count}", _ =>
+        var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
+        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {policies}", _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
