@@ -1,6 +1,6 @@
 using BenchmarkDotNet.Attributes;
+using Toystore.Commands;
 using Toystore.Core.Access;
-using Toystore.Node.Commands;
 
 namespace Toystore.Benchmarks;
 

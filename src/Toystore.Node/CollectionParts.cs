@@ -1,6 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 
@@ -21,7 +22,7 @@ internal sealed class CollectionParts
             Cache,
             coordinator.Locks,
             copies.Floors,
-            new KeyspaceLimits((int)basis.Limits.ValueBytesMax, Runtime.MemoryShares.OfProcess.Collections),
+            new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryShares.OfProcess.Collections),
             basis.Random,
             seams.Time
         )

@@ -1,6 +1,6 @@
 using System.Text;
-using Toystore.Node.Commands;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving;
 

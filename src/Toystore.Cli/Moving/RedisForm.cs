@@ -1,6 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving;
 

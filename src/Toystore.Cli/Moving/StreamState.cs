@@ -1,5 +1,5 @@
 using System.Text;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving;
 

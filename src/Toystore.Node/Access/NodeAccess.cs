@@ -1,7 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 
 namespace Toystore.Node.Access;
 

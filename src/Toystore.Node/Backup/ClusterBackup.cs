@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 using Toystore.Node.Healing;
 using Toystore.Node.Requests;
 

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
-using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 
@@ -246,7 +246,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         while (!batch.IsDryRun)
         {
             // A write whose outcome is unknown is repeated here: afterwards its head could not be told from a client's.
-            switch (Collections.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
+            switch (Jobs.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
             {
                 case ElementWriteOutcome.Done(< 0) or ElementWriteOutcome.Invalid { IsWrongType: true }:
                     return (Restored.Newer, null);

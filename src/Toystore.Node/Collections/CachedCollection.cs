@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Node.Commands;
 
 namespace Toystore.Node.Collections;
 

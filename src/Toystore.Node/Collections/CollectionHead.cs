@@ -1,8 +1,8 @@
 using System.Buffers;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
-using Toystore.Node.Commands;
 
 namespace Toystore.Node.Collections;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;

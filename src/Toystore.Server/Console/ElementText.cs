@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 
 namespace Toystore.Server.Console;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
+using Toystore.Commands;
 using Toystore.Core.Access;
 using Toystore.Node;
-using Toystore.Node.Commands;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

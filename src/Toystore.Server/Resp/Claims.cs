@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Server.Resp;

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.IO.Hashing;
 using System.Net;
 using System.Text;
+using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core.Access;
-using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,4 +1,4 @@
-using Toystore.Node.Commands;
+using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
 

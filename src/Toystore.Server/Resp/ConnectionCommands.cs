@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core.Access;
-using Toystore.Node.Commands;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

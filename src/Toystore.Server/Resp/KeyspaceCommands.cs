@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 using Toystore.Server.Access;
+using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
@@ -132,7 +133,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var failed = await ReadPagesAsync(session, first, page =>
         {
             listed.AddRange(page.Keys);
-            next = page.Next is { } last ? cursor.Of(last) : default;
+            next = page.Next is { } last ? CursorOf(last, cursor) : default;
             return next == cursor;
         });
         if (failed is not null)
@@ -142,7 +143,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
         var matcher = new NameMatcher();
         var keys = listed.FindAll(key =>
-            (next == default || cursor.Of(key) != next) && (pattern.IsEmpty || matcher.Matches(pattern.Span, key.Span))
+            (next == default || CursorOf(key, cursor) != next) && (pattern.IsEmpty || matcher.Matches(pattern.Span, key.Span))
         );
         if (type is not null)
         {
@@ -260,4 +261,6 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // Copies the keys, since each would keep its whole page in memory.
     private static IEnumerable<Reply> Shown(IEnumerable<Key> keys, ReplyLimit limit) =>
         keys.Select(key => limit.Admit(new Reply.Bulk(key.Span.ToArray())));
+
+    private static ScanCursor CursorOf(Key key, ScanCursor form) => form.Of(Slot.Of(key), StoreOrder.HashOf(key));
 }

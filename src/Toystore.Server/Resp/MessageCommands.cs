@@ -1,4 +1,4 @@
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 
 namespace Toystore.Server.Resp;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

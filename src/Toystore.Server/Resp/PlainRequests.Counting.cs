@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 using Toystore.Node.Requests;
 
 namespace Toystore.Server.Resp;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 using Toystore.Node.Requests;
 using Toystore.Storage;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Collections;
 using System.Text;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;

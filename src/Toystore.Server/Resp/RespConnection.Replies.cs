@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 

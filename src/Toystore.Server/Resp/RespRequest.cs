@@ -1,5 +1,5 @@
 using System.Buffers;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;

@@ -1,7 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

@@ -1,5 +1,5 @@
-using Toystore.Node.Commands;
-using Toystore.Node.Commands.Scripts;
+using Toystore.Commands;
+using Toystore.Commands.Scripts;
 
 namespace Toystore.Server.Resp;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;

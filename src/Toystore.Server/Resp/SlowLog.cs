@@ -1,5 +1,5 @@
 using System.Text;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
 

@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core.Access;
-using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 
 namespace Toystore.Server.Resp;
 

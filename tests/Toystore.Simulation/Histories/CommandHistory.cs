@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Commands;
 using Toystore.Simulation.Workloads;
 using Toystore.Storage;
 

@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 
 namespace Toystore.Simulation.Histories;
 

@@ -11,6 +11,7 @@ internal sealed class MutatedTree : IDisposable
     private static readonly string[] Folders =
     [
         "src/Toystore.Abstractions",
+        "src/Toystore.Commands",
         "src/Toystore.Core",
         "src/Toystore.Storage",
         "src/Toystore.Node",

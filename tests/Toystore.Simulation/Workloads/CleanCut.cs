@@ -1,7 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Worlds;

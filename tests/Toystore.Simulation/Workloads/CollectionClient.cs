@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
 

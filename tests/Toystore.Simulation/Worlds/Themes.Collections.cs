@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Histories;

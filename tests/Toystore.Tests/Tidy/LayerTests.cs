@@ -10,7 +10,6 @@ public sealed class LayerTests
     private static readonly string[] Node =
     [
         "Runtime",
-        "Commands",
         "Sockets",
         "Cluster",
         "Peers.Messages",
@@ -20,6 +19,7 @@ public sealed class LayerTests
         "Copies",
         "Requests",
         "Collections",
+        "Jobs",
         "Healing",
         "Backup",
         "Changes",
@@ -37,11 +37,7 @@ public sealed class LayerTests
             $"A folder may use only those before it in {nameof(LayerTests)}.{nameof(Node)}: move the type that is used, or hand in a function.\n{string.Join('\n', upward)}"
         );
 
-        // The folders of the commands are one layer with their table, which they use and which names them.
-        static int LayerOf(Folders.Place place) =>
-            place.Folder.Length == 0
-                ? Node.Length
-                : Array.IndexOf(Node, place.Folder.StartsWith("Commands.", StringComparison.Ordinal) ? "Commands" : place.Folder);
+        static int LayerOf(Folders.Place place) => place.Folder.Length == 0 ? Node.Length : Array.IndexOf(Node, place.Folder);
     }
 
     [Theory]

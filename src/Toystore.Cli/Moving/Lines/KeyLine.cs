@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Toystore.Commands.Streams;
 using Toystore.Core;
-using Toystore.Node.Commands.Streams;
 using static Toystore.ElementJson;
 
 namespace Toystore.Cli.Moving.Lines;

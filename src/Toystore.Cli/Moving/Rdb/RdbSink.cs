@@ -1,4 +1,4 @@
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving.Rdb;
 

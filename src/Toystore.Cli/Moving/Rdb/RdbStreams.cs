@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving.Rdb;
 

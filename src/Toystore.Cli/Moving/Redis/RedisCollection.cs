@@ -1,5 +1,5 @@
 using StackExchange.Redis;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Cli.Moving.Redis;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Toystore.Cli.Moving;
 using Toystore.Cli.Moving.Lines;
 using Toystore.Cli.Moving.Rdb;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 using static Toystore.Tests.Cli.Moving.MovedKeys;
 
 namespace Toystore.Tests.Cli.Moving;

@@ -1,6 +1,6 @@
 using System.Text;
 using Toystore.Cli.Moving;
-using Toystore.Node.Commands.Streams;
+using Toystore.Commands.Streams;
 
 namespace Toystore.Tests.Cli.Moving;
 

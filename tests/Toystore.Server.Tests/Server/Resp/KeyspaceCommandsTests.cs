@@ -4,8 +4,8 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Server.Access;
 using Toystore.Server.Resp;
-using CommandException = Toystore.Node.Commands.CommandException;
-using Reply = Toystore.Node.Commands.Reply;
+using CommandException = Toystore.Commands.CommandException;
+using Reply = Toystore.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
 

@@ -1,5 +1,5 @@
-using Toystore.Node.Commands;
-using RespReply = Toystore.Node.Commands.Reply;
+using Toystore.Commands;
+using RespReply = Toystore.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
 

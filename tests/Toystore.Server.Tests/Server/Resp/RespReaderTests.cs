@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using CsCheck;
-using Toystore.Node.Commands;
+using Toystore.Commands;
 using Toystore.Server.Resp;
 
 namespace Toystore.Tests.Server.Resp;

@@ -1,5 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Commands;
+using Toystore.Core.Placement;
+using Toystore.Storage;
 
 namespace Toystore.Tests.Server.Resp;
 
@@ -42,7 +44,7 @@ public sealed class ScanCursorTests : SingleNodeTests
         Assert.All(pages[..^1], static page => Assert.InRange(page.Next, LeastLong, (ulong)long.MaxValue));
 
         ulong PositionOf(string name) =>
-            scan == "SCAN" ? new ScanCursor(LeastLong).Of((Key)name).Number : new Element(((Key)name).Span, default).Cursor;
+            scan == "SCAN" ? new ScanCursor(LeastLong).Of(Slot.Of((Key)name), StoreOrder.HashOf((Key)name)).Number : new Element(((Key)name).Span, default).Cursor;
     }
 
     [Theory]

@@ -1,8 +1,8 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 using Toystore.Storage;
 using Toystore.Tests.Storage.Redis;
 

@@ -1,8 +1,8 @@
 using System.Text;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
-using Toystore.Node.Commands;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Core.Access;

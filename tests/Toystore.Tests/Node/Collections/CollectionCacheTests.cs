@@ -1,5 +1,5 @@
+using Toystore.Commands;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 
 namespace Toystore.Tests.Node.Collections;
 

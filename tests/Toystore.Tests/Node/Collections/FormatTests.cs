@@ -1,8 +1,9 @@
 using CsCheck;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Collections;

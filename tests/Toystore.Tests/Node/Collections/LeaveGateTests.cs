@@ -1,8 +1,8 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Node.Collections;

@@ -1,6 +1,6 @@
+using Toystore.Commands;
 using Toystore.Node;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

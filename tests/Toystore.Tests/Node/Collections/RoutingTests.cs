@@ -1,6 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

@@ -1,7 +1,7 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Toystore.Core.Placement;
-using Toystore.Node.Collections;
+using Toystore.Node.Jobs;
 
 namespace Toystore.Tests.Node.Collections;
 

@@ -1,6 +1,6 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
-using Toystore.Node.Commands;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,5 +1,5 @@
-using Toystore.Node.Collections;
-using Toystore.Node.Commands;
+using Toystore.Commands;
+using Toystore.Node.Jobs;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
 namespace Toystore.Tests.Node.Collections;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Toystore.Core;
-using Toystore.Node.Collections;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

@@ -1,0 +1,125 @@
+namespace Toystore.Commands;
+
+/// <summary>
+/// A hash, a set, a sorted set, a list or a stream in memory: elements by name, and in the orders that commands have asked for. Not
+/// thread-safe: the commands of a slot run one after the other.
+/// </summary>
+internal sealed class Collection(KeyType type)
+{
+    /// <summary>The memory of an element beside its content, in bytes: two objects, and an entry of the table.</summary>
+    public const int BytesOfElement = 130;
+
+    private const int BytesOfRank = 48;
+
+    private readonly HashSet<Element> _elements = new(NameComparer.Instance);
+    private ElementOrder[] _orders = [];
+
+    /// <summary>The type, which says what the names and values of the elements mean.</summary>
+    public KeyType Type => type;
+
+    /// <summary>The number of elements.</summary>
+    public int Count => _elements.Count;
+
+    /// <summary>The length of all elements together, in bytes.</summary>
+    public long Length { get; private set; }
+
+    /// <summary>An estimate of the memory that the collection takes, in bytes.</summary>
+    public long Memory => Length + ((long)Count * (BytesOfElement + (_orders.Length * BytesOfRank)));
+
+    /// <summary>The elements in no particular order. The collection must not change while they are enumerated.</summary>
+    public IReadOnlyCollection<Element> All => _elements;
+
+    /// <summary>The elements in the order of their names.</summary>
+    public ElementOrder ByName => OrderOf(Element.ByName);
+
+    /// <summary>The members of a sorted set in their order.</summary>
+    public ElementOrder ByScore => OrderOf(Element.ByScore);
+
+    /// <summary>The elements in the order of a scan, which has nothing to do with their content.</summary>
+    public ElementOrder ByCursor => OrderOf(Element.ByCursor);
+
+    /// <summary>The action that is told of each <see cref="Put"/> and <see cref="Remove"/> before it happens, and may throw.</summary>
+    public Action<Collection, Element?, Element?>? Changing { get; set; }
+
+    /// <summary>Returns the element with a name; null if there is none.</summary>
+    public Element? Find(ReadOnlySpan<byte> name) =>
+        _elements.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var element) ? element : null;
+
+    /// <summary>
+    /// Writes an element, from copies of the bytes. Returns true if its name is new. An element that is there with the same value is
+    /// written all the same: it then outlasts a removal on the other side of a partition.
+    /// </summary>
+    public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default)
+    {
+        var (before, after) = (Find(name), new Element(name, value));
+        Changing?.Invoke(this, before, after);
+        Replace(before, after);
+        return before is null;
+    }
+
+    /// <summary>Removes an element. Returns false if there is none.</summary>
+    public bool Remove(ReadOnlySpan<byte> name)
+    {
+        if (Find(name) is not { } before)
+        {
+            return false;
+        }
+
+        Changing?.Invoke(this, before, null);
+        Replace(before, null);
+        return true;
+    }
+
+    /// <summary>Exchanges an element for another of the same name, without telling anybody: to load it, or to undo a change.</summary>
+    public void Replace(Element? before, Element? after)
+    {
+        if (before is not null)
+        {
+            _elements.Remove(before);
+        }
+
+        if (after is not null)
+        {
+            _elements.Add(after);
+        }
+
+        Length += (after?.Length ?? 0) - (before?.Length ?? 0);
+        foreach (var order in _orders)
+        {
+            order.Replace(before, after);
+        }
+    }
+
+    /// <summary>
+    /// Returns the elements in an order, which is made when it is first asked for, and kept. The comparer must be a constant.
+    /// </summary>
+    public ElementOrder OrderOf(IComparer<Element> comparer)
+    {
+        foreach (var order in _orders)
+        {
+            if (order.Comparer == comparer)
+            {
+                return order;
+            }
+        }
+
+        _orders = [.. _orders, new ElementOrder(comparer, _elements)];
+        return _orders[^1];
+    }
+
+    /// <summary>Compares elements by their names, with a hash that no client can predict.</summary>
+    internal sealed class NameComparer : IEqualityComparer<Element>, IAlternateEqualityComparer<ReadOnlySpan<byte>, Element>
+    {
+        public static readonly NameComparer Instance = new();
+
+        public bool Equals(Element? x, Element? y) => Equals(x!.Name.Span, y!);
+
+        public bool Equals(ReadOnlySpan<byte> alternate, Element other) => alternate.SequenceEqual(other.Name.Span);
+
+        public int GetHashCode(Element obj) => GetHashCode(obj.Name.Span);
+
+        public int GetHashCode(ReadOnlySpan<byte> alternate) => NameHash.Of(alternate);
+
+        public Element Create(ReadOnlySpan<byte> alternate) => new(alternate, default);
+    }
+}

@@ -1,0 +1,96 @@
+namespace Toystore.Commands;
+
+/// <summary>Chooses some elements of a hash, a set or a sorted set: the next ones of a scan, or random ones.</summary>
+internal static class ElementChoice
+{
+    private const int CountUsual = 10;
+    private const int WholeMax = 128; // elements that a scan returns at once, whatever its count
+    private const int DrawsMax = 1 << 24;
+
+    /// <summary>
+    /// Runs <c>HSCAN</c>, <c>SSCAN</c> or <c>ZSCAN</c>. The cursor is a hash of the next name, so it is good at any node and any time, and
+    /// what is there throughout a scan is returned once. <paramref name="show"/>: the replies that stand for some elements.
+    /// </summary>
+    public static Reply Scan(Keyspace keys, Words request, KeyType type, Func<IEnumerable<Element>, IEnumerable<Reply>> show)
+    {
+        var cursor = ScanCursor.Parse(request.Word(2));
+        if (keys.Find(request.Key(1), type) is not { } collection)
+        {
+            return default(ScanCursor).ReplyWith(Reply.Array.Empty);
+        }
+
+        var (pattern, count) = ReadOptions(request);
+        var (page, next) =
+            cursor == default && collection.Count <= WholeMax ? (collection.All, default) : Page(collection.ByCursor, cursor, count);
+        var matcher = new NameMatcher();
+        var matching = keys.Spending(page, looksEach: 1)
+            .Where(element => pattern is not { } glob || matcher.Matches(glob.Span, element.Name.Span));
+        return next.ReplyWith(Reply.Of(show(matching)));
+    }
+
+    /// <summary>Returns the count of a command that draws elements.</summary>
+    /// <exception cref="CommandException">It is no number, or asks for more than a reply can have.</exception>
+    public static long DrawsOf(Words request, int index) =>
+        request.Integer(index) is >= -DrawsMax and var count ? count : throw new CommandException("ERR value is out of range");
+
+    /// <summary>
+    /// Draws so many different elements, or all; for a negative count that many, of which some may be the same.
+    /// <paramref name="itemsEach"/>: the number of items that the reply has for each.
+    /// </summary>
+    /// <exception cref="CommandException">The reply would be too large, or the time is up.</exception>
+    public static List<Element> Draw(Keyspace keys, Collection? collection, long count, int itemsEach = 1)
+    {
+        if (collection is null || count >= collection.Count)
+        {
+            return [.. collection?.All ?? []];
+        }
+
+        keys.ReplyLimit.Reserve(Math.Max(0, -count) * itemsEach);
+        var order = collection.ByCursor;
+        var drawn = new List<Element>();
+        var moved = new Dictionary<int, int>(); // a shuffle of the ranks, of which only the changed places are kept
+        for (var at = 0; at < Math.Abs(count); at++)
+        {
+            keys.Spend();
+            var place = count < 0 ? keys.Draws.Below(order.Count) : at + keys.Draws.Below(order.Count - at);
+            drawn.Add(order[moved.GetValueOrDefault(place, place)]);
+            if (count > 0)
+            {
+                moved[place] = moved.GetValueOrDefault(at, at);
+            }
+        }
+
+        return drawn;
+    }
+
+    private static (ReadOnlyMemory<byte>? Pattern, long Count) ReadOptions(Words request)
+    {
+        var (pattern, count) = (default(ReadOnlyMemory<byte>?), (long)CountUsual);
+        for (var index = 3; index < request.Count; index += 2)
+        {
+            if (index + 1 < request.Count && request.Is(index, "MATCH"u8))
+            {
+                pattern = request[index + 1];
+            }
+            else if (index + 1 == request.Count || !request.Is(index, "COUNT"u8) || (count = request.Integer(index + 1)) < 1)
+            {
+                throw new CommandException(Errors.Syntax);
+            }
+        }
+
+        return (pattern, count);
+    }
+
+    // Elements with the same cursor stay on one page.
+    private static (IEnumerable<Element> Page, ScanCursor Next) Page(ElementOrder order, ScanCursor cursor, long count)
+    {
+        var first = order.CountWhile(element => element.Cursor < cursor.Position);
+        var end = first + (int)Math.Min(count, order.Count - first);
+        while (end < order.Count && cursor.Of(order[end]) == cursor.Of(order[end - 1]))
+        {
+            end++;
+        }
+
+        return (order.Range(first, end), end < order.Count ? cursor.Of(order[end]) : default);
+    }
+}

@@ -1,0 +1,119 @@
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands;
+
+/// <summary>Commands for hashes. A field is the name of an element, and its value that of the element.</summary>
+internal static class HashCommands
+{
+    public static IEnumerable<StoreCommand> All =>
+        [
+            Merges("hset", -4, static (keys, request) => Reply.Of(Set(keys, request))),
+            Merges("hmset", -4, SetMany),
+            Merges("hdel", -3, static (keys, request) => SetCommands.Remove(Find(keys, request), request)),
+            Steps("hsetnx", 4, SetIfAbsent),
+            Steps("hincrby", 4, Add),
+            Steps("hincrbyfloat", 4, AddFraction),
+            Reads("hget", 3, static (keys, request) => Reply.OrNull(Field(keys, request)?.Value)),
+            Reads("hmget", -3, GetMany),
+            Reads("hexists", 3, static (keys, request) => Reply.Of(Field(keys, request) is not null)),
+            Reads("hstrlen", 3, static (keys, request) => Reply.Of(Field(keys, request)?.Value.Length ?? 0)),
+            Reads("hlen", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Count ?? 0)),
+            Reads("hgetall", 2, static (keys, request) => new Reply.Map(NamesAndValues(Find(keys, request)?.All))),
+            Reads("hkeys", 2, static (keys, request) => Reply.Of(SetCommands.Names(Find(keys, request)?.All))),
+            Reads("hvals", 2, static (keys, request) => ListCommands.Values(Find(keys, request)?.All ?? [])),
+            Reads("hrandfield", -2, Draw),
+            Reads("hscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Hash, NamesAndValues)),
+        ];
+
+    /// <summary>Returns the names and the values of elements, in turn.</summary>
+    public static List<Reply> NamesAndValues(IEnumerable<Element>? elements)
+    {
+        var replies = new List<Reply>(elements is IReadOnlyCollection<Element> counted ? 2 * counted.Count : 0);
+        foreach (var element in elements ?? [])
+        {
+            replies.Add(new Reply.Bulk(element.Name));
+            replies.Add(new Reply.Bulk(element.Value));
+        }
+
+        return replies;
+    }
+
+    private static Collection? Find(Keyspace keys, Words request) => keys.Find(request.Key(1), KeyType.Hash);
+
+    private static Element? Field(Keyspace keys, Words request) => Find(keys, request)?.Find(request.Word(2));
+
+    private static int Set(Keyspace keys, Words request)
+    {
+        if (request.Count % 2 == 1)
+        {
+            throw new CommandException(Errors.Arity(request.Text(0)));
+        }
+
+        var (hash, added) = (keys.FindOrCreate(request.Key(1), KeyType.Hash), 0);
+        for (var index = 2; index < request.Count; index += 2)
+        {
+            added += hash.Put(request.Word(index), request.Word(index + 1)) ? 1 : 0;
+        }
+
+        return added;
+    }
+
+    private static Reply SetMany(Keyspace keys, Words request)
+    {
+        Set(keys, request);
+        return Reply.Ok;
+    }
+
+    private static Reply SetIfAbsent(Keyspace keys, Words request) => Reply.Of(Field(keys, request) is null && Set(keys, request) == 1);
+
+    private static Reply GetMany(Keyspace keys, Words request)
+    {
+        var (hash, values) = (Find(keys, request), new Reply[request.Count - 2]);
+        for (var index = 0; index < values.Length; index++)
+        {
+            values[index] = Reply.OrNull(hash?.Find(request.Word(2 + index))?.Value);
+        }
+
+        return new Reply.Array(values);
+    }
+
+    private static Reply Add(Keyspace keys, Words request) =>
+        Reply.Of(long.Parse(Apply(keys, request, new Update.Add(request.Integer(3)), "an integer").Span, provider: null));
+
+    private static Reply AddFraction(Keyspace keys, Words request) =>
+        request.TryFraction(3, out var amount) ? new Reply.Bulk(Apply(keys, request, new Update.AddFraction(amount), "a float"))
+        : double.IsInfinity(request.Double(3)) ? new Reply.Error("ERR value is NaN or Infinity")
+        : Errors.NotAFloat;
+
+    // Changes a field as an update changes a string, and returns its new value.
+    private static ReadOnlyMemory<byte> Apply(Keyspace keys, Words request, Update update, string kind)
+    {
+        var made = update.ApplyTo(Field(keys, request) is { } field ? new Value(field.Value) : null, keys.Now);
+        if (made.Value is not { Bytes: var bytes })
+        {
+            throw made.Problem == NotDoneReason.NotANumber
+                ? new CommandException($"ERR hash value is not {kind}")
+                : new CommandException(Errors.Of(new WriteOutcome.NotDone(made.Problem, ""), update));
+        }
+
+        keys.FindOrCreate(request.Key(1), KeyType.Hash).Put(request.Word(2), bytes.Span);
+        return bytes;
+    }
+
+    private static Reply Draw(Keyspace keys, Words request)
+    {
+        if (request.Count == 2)
+        {
+            return Reply.OrNull(ElementChoice.Draw(keys, Find(keys, request), 1).FirstOrDefault()?.Name);
+        }
+
+        var count = ElementChoice.DrawsOf(request, 2);
+        if (request.Count > 4 || (request.Count == 4 && !request.Is(3, "WITHVALUES"u8)))
+        {
+            return Errors.Syntax;
+        }
+
+        var drawn = ElementChoice.Draw(keys, Find(keys, request), count, itemsEach: request.Count == 4 ? 2 : 1);
+        return request.Count == 4 ? new Reply.Pairs(NamesAndValues(drawn)) : Reply.Of(SetCommands.Names(drawn));
+    }
+}

@@ -1,0 +1,245 @@
+using Toystore.Core;
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands;
+
+/// <summary>Commands for keys, whatever their values are.</summary>
+internal static class KeyCommands
+{
+    private static readonly Reply Never = new Reply.Integer(-1);
+    private static readonly Reply Nothing = new Reply.Integer(-2);
+
+    public static IEnumerable<StoreCommand> All =>
+        [
+            WritesAnywhere("del", -2, DeleteAsync) with
+            {
+                KeyLast = -1,
+            },
+            WritesAnywhere("unlink", -2, DeleteAsync) with
+            {
+                KeyLast = -1,
+            },
+            ReadsAnywhere("exists", -2, CountAsync) with
+            {
+                KeyLast = -1,
+            },
+            ReadsAnywhere("touch", -2, CountAsync) with
+            {
+                KeyLast = -1,
+            },
+            ReadsAnywhere("type", 2, TypeAsync),
+            ReadsAnywhere("ttl", 2, (keys, request) => LeftAsync(keys, request, left => (left + 500) / 1000)),
+            ReadsAnywhere("pttl", 2, (keys, request) => LeftAsync(keys, request, left => left)),
+            ReadsAnywhere("expiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => (moment + 500) / 1000)),
+            ReadsAnywhere("pexpiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => moment)),
+            WritesAnywhere("expire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: true, isFromNow: true)),
+            WritesAnywhere("pexpire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: false, isFromNow: true)),
+            WritesAnywhere("expireat", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: true, isFromNow: false)),
+            WritesAnywhere("pexpireat", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: false, isFromNow: false)),
+            WritesAnywhere("persist", 2, PersistAsync),
+            WritesAnywhere("rename", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: false)) with
+            {
+                KeyLast = 2,
+            },
+            WritesAnywhere("renamenx", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: true)) with
+            {
+                KeyLast = 2,
+            },
+            WritesAnywhere("copy", -3, CopyAsync) with
+            {
+                KeyLast = 2,
+            },
+        ];
+
+    private static async ValueTask<Reply> DeleteAsync(IKeys keys, Words request)
+    {
+        var named = new HashSet<Key>();
+        for (var index = 1; index < request.Count; index++)
+        {
+            if (request.TryKey(index, out var key))
+            {
+                named.Add(key);
+            }
+        }
+
+        var each = named.ToArray();
+        var replies = await keys.EachAsync(each.Length, i => keys.DeleteAsync(each[i]));
+        return Errors.OfSeveral(replies) ?? Sum(replies);
+    }
+
+    private static async ValueTask<Reply> CountAsync(IKeys keys, Words request)
+    {
+        var replies = await keys.EachAsync(request.Count - 1, i => CountAsync(keys, request, i + 1));
+        return Sum(replies);
+    }
+
+    private static async ValueTask<Reply> CountAsync(IKeys keys, Words request, int index)
+    {
+        if (!request.TryKey(index, out var key))
+        {
+            return Reply.Zero;
+        }
+
+        var (look, problem) = await keys.LookAsync(key);
+        return problem ?? Reply.Of(look.Type != KeyType.None);
+    }
+
+    private static Reply Sum(Reply[] replies) =>
+        replies.FirstOrDefault(reply => reply is Reply.Error) ?? new Reply.Integer(replies.Sum(reply => ((Reply.Integer)reply).Value));
+
+    private static async ValueTask<Reply> TypeAsync(IKeys keys, Words request)
+    {
+        var (look, problem) = request.TryKey(1, out var key) ? await keys.LookAsync(key) : default;
+        return problem ?? new Reply.Simple(look.Type.Name());
+    }
+
+    private static ValueTask<Reply> LeftAsync(IKeys keys, Words request, Func<long, long> show) =>
+        ExpiryAsync(keys, request, moment => show(Math.Max(0, moment - keys.Now.ToUnixTimeMilliseconds())));
+
+    private static async ValueTask<Reply> ExpiryAsync(IKeys keys, Words request, Func<long, long> show)
+    {
+        if (!request.TryKey(1, out var key))
+        {
+            return Nothing;
+        }
+
+        var (look, problem) = await keys.LookAsync(key);
+        return problem
+            ?? (
+                look.Type == KeyType.None ? Nothing
+                : look.ExpiresAt is { } moment ? new Reply.Integer(show(moment.ToUnixTimeMilliseconds()))
+                : Never
+            );
+    }
+
+    private static async ValueTask<Reply> ExpireAsync(IKeys keys, Words request, bool isSeconds, bool isFromNow)
+    {
+        if (ReadRule(request, out var rule) is { } wrong)
+        {
+            return wrong;
+        }
+
+        if (!request.TryInteger(2, out var amount))
+        {
+            return Errors.NotAnInteger;
+        }
+
+        if (!Expiry.TryMoment(amount, isSeconds, isFromNow, keys.Now, out var moment))
+        {
+            return Errors.ExpireTime(request.Text(0));
+        }
+
+        if (!request.TryKey(1, out var key))
+        {
+            return Reply.Zero;
+        }
+
+        return await keys.ExpireAsync(key, new Update.Expire(moment) { Rule = rule });
+    }
+
+    private static Reply.Error? ReadRule(Words request, out ExpireRule rule)
+    {
+        rule = ExpireRule.Always;
+        var (nx, xx, gt, lt) = (false, false, false, false);
+        for (var index = 3; index < request.Count; index++)
+        {
+            var (isNx, isXx, isGt, isLt) = (
+                request.Is(index, "NX"u8),
+                request.Is(index, "XX"u8),
+                request.Is(index, "GT"u8),
+                request.Is(index, "LT"u8)
+            );
+            if (!isNx && !isXx && !isGt && !isLt)
+            {
+                return new Reply.Error($"ERR Unsupported option {request.Text(index)}");
+            }
+
+            (nx, xx, gt, lt) = (nx || isNx, xx || isXx, gt || isGt, lt || isLt);
+        }
+
+        if (nx && (xx || gt || lt))
+        {
+            return new Reply.Error("ERR NX and XX, GT or LT options at the same time are not compatible");
+        }
+
+        if (gt && lt)
+        {
+            return new Reply.Error("ERR GT and LT options at the same time are not compatible");
+        }
+
+        rule =
+            nx ? ExpireRule.IfNever
+            : gt ? ExpireRule.IfLater
+            : lt && xx ? ExpireRule.IfEverAndSooner
+            : lt ? ExpireRule.IfSooner
+            : xx ? ExpireRule.IfEver
+            : ExpireRule.Always;
+        return null;
+    }
+
+    private static async ValueTask<Reply> PersistAsync(IKeys keys, Words request) =>
+        request.TryKey(1, out var key) ? await keys.ExpireAsync(key, new Update.Expire(null)) : Reply.Zero;
+
+    private static async ValueTask<Reply> RenameAsync(IKeys keys, Words request, bool onlyIfAbsent)
+    {
+        if (!request.TryKey(1, out var from) || !request.TryKey(2, out var to))
+        {
+            return request[1].Length == 0 ? Errors.NoSuchKey : Errors.BadKey;
+        }
+
+        if (from == to)
+        {
+            var (look, problem) = await keys.LookAsync(from);
+            return problem
+                ?? (
+                    look.Type == KeyType.None ? Errors.NoSuchKey
+                    : onlyIfAbsent ? Reply.Zero
+                    : Reply.Ok
+                );
+        }
+
+        var moved = await keys.CopyAsync(from, to, replaces: !onlyIfAbsent, moves: true);
+        return moved is Reply.Error || onlyIfAbsent ? moved : Reply.Ok;
+    }
+
+    private static async ValueTask<Reply> CopyAsync(IKeys keys, Words request)
+    {
+        var replaces = false;
+        for (var index = 3; index < request.Count; index++)
+        {
+            if (request.Is(index, "REPLACE"u8))
+            {
+                replaces = true;
+            }
+            else if (request.Is(index, "DB"u8) && index + 1 < request.Count)
+            {
+                if (!request.TryInteger(++index, out var database))
+                {
+                    return Errors.NotAnInteger;
+                }
+
+                if (database != 0)
+                {
+                    return new Reply.Error("ERR DB index is out of range");
+                }
+            }
+            else
+            {
+                return Errors.Syntax;
+            }
+        }
+
+        if (!request.TryKey(1, out var from) || !request.TryKey(2, out var to))
+        {
+            return Errors.BadKey;
+        }
+
+        if (from == to)
+        {
+            return new Reply.Error("ERR source and destination objects are the same");
+        }
+
+        var copied = await keys.CopyAsync(from, to, replaces, moves: false);
+        return copied == Errors.NoSuchKey ? Reply.Zero : copied;
+    }
+}

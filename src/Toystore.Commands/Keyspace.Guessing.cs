@@ -1,0 +1,92 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+
+namespace Toystore.Commands;
+
+/// <content>
+/// Finds many of the keys that scripts use without naming them, in one run. Ending the run at the first key that is not open would cost
+/// a loop over n keys n runs and n quorum reads in turn. So scripts go on for a while as if such keys did not exist. Then all that they
+/// have done is undone, and all those keys are asked for at once. A wrong guess costs a needless read, and never changes a reply.
+/// </content>
+internal sealed partial class Keyspace
+{
+    /// <summary>The largest number of keys that one run guesses.</summary>
+    public const int GuessesMax = 1000;
+
+    private List<Key>? _guessed; // null outside of Guessing
+
+    /// <summary>True if the present run rests on a guess, and will be undone.</summary>
+    public bool HasGuessed => _guessed is { Count: > 0 };
+
+    /// <summary>
+    /// Runs commands, guessing that keys which are not open do not exist. Returns the reply if nothing was guessed. Inside another call of
+    /// this method, guesses are left to that one.
+    /// </summary>
+    /// <exception cref="KeysNeededException">Keys are not open.</exception>
+    public Reply Guessing(Func<Reply> run)
+    {
+        if (_guessed is not null)
+        {
+            return KeepingWrites(run);
+        }
+
+        var (mark, guessed) = (_journal.Count, _guessed = []);
+        try
+        {
+            if (run() is var reply && guessed.Count == 0)
+            {
+                return reply;
+            }
+        }
+        catch (Exception end) when (guessed.Count > 0 && end is CommandException or KeysNeededException)
+        {
+            // The end may follow from a guess. If it does not, the next run comes to it again.
+        }
+        finally
+        {
+            _guessed = null;
+            if (guessed.Count > 0)
+            {
+                UndoTo(mark);
+                guessed.ForEach(Close);
+            }
+        }
+
+        throw new KeysNeededException(guessed);
+    }
+
+    // A script that fails after a guess will probably not fail with its keys. Its writes so far stay until the outer call undoes all, so
+    // that the next script finds the next number or item, and the keys that go with that.
+    private Reply KeepingWrites(Func<Reply> script)
+    {
+        try
+        {
+            return script();
+        }
+        catch (CommandException end) when (HasGuessed)
+        {
+            return end.Reply;
+        }
+    }
+
+    // Opens keys as absent, or ends the run. Asking for a key of another slot, or for a reserved one, fails a script: no guess may lead
+    // to that.
+    private void Guess(Key[] missing)
+    {
+        var slot = Slot.Of(_guessed is [var first, ..] ? first : missing[0]);
+        if (
+            _guessed is null
+            || _guessed.Count + missing.Length > GuessesMax
+            || !Array.TrueForAll(missing, key => Slot.Of(key) == slot && !ElementKeys.Has(key.Span))
+        )
+        {
+            throw new KeysNeededException(missing);
+        }
+
+        foreach (var key in missing)
+        {
+            Open(new OpenKey(key, default));
+            _guessed.Add(key);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+namespace Toystore.Commands;
+
+/// <content>Bounds on the time and the memory of commands whose cost does not follow from the length of their request.</content>
+internal sealed partial class Keyspace
+{
+    private const int BytesOfStep = 64;
+    private const int StepsBetweenChecks = 1 << 16;
+
+    // Commands that begin late, because their keys had to be read from the disk, get this long even after their deadline.
+    private static readonly TimeSpan TimeInAnyCase = TimeSpan.FromMilliseconds(250);
+
+    private static readonly Reply TimeIsUp = new Reply.Error(
+        "TRYAGAIN The request's time was up before it had finished; nothing was done. If that happens again, split it into smaller ones."
+    );
+
+    private long? _firstCommandAt;
+    private long _steps;
+
+    /// <summary>The limit of the reply that the running command builds.</summary>
+    public ReplyLimit ReplyLimit => field ??= new(limits.ReplyBytesMax);
+
+    /// <summary>An estimate of the memory that writes have added, in bytes. Writes that were undone count too.</summary>
+    public long AddedBytes { get; private set; }
+
+    /// <summary>Counts work that a command is about to do: so many looks at a name or a value of this length.</summary>
+    /// <exception cref="CommandException">The deadline has passed.</exception>
+    public void Spend(int bytes = 0, int looks = 1)
+    {
+        if ((_steps += (1L + (bytes / BytesOfStep)) * looks) >= StepsBetweenChecks)
+        {
+            _steps = 0;
+            CheckTime();
+        }
+    }
+
+    /// <summary>Enumerates elements, and counts the work of so many looks at the name of each.</summary>
+    /// <exception cref="CommandException">The deadline has passed.</exception>
+    public IEnumerable<Element> Spending(IEnumerable<Element> elements, int looksEach)
+    {
+        foreach (var element in elements)
+        {
+            Spend(element.Name.Length, looksEach);
+            yield return element;
+        }
+    }
+
+    private void CheckTime()
+    {
+        if (Until is not var (deadline, time))
+        {
+            return;
+        }
+
+        var timestamp = time.GetTimestamp();
+        _firstCommandAt ??= timestamp;
+        if (timestamp >= deadline && time.GetElapsedTime(_firstCommandAt.Value, timestamp) > TimeInAnyCase)
+        {
+            throw new CommandException(TimeIsUp);
+        }
+    }
+
+    // Returns the error that ends a transaction before its next command; null if it may go on.
+    private Reply? ExcessOf(ReplyLimit replies, long addedBytes) =>
+        replies.IsExceeded ? replies.Refusal
+        : addedBytes > limits.TransactionBytesMax
+            ? new Reply.Error(
+                $"OOM A transaction has written more than {limits.TransactionBytesMax >> 20} MiB; nothing was done. Split it."
+            )
+        : null;
+}

@@ -1,0 +1,183 @@
+using System.Globalization;
+using Toystore.Core;
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands;
+
+/// <summary>Commands that nodes send for work of their own, and those without keys that scripts may call.</summary>
+internal static class NodeCommands
+{
+    /// <summary>The command <c>toy.version key</c>, which returns <see cref="OpenKey.Version"/>.</summary>
+    public const string Version = "toy.version";
+
+    /// <summary>
+    /// The command <c>toy.await key version</c>: as <see cref="Version"/>, but the reply waits a moment for another version.
+    /// </summary>
+    public const string Await = "toy.await";
+
+    /// <summary>The command <c>toy.look key</c>, whose reply <see cref="LookOf"/> reads.</summary>
+    public const string Look = "toy.look";
+
+    /// <summary>The command <c>toy.dump key</c>, whose reply <see cref="ContentOf"/> reads.</summary>
+    public const string Dump = "toy.dump";
+
+    /// <summary>The command <c>toy.copy from to replaces moves</c>: <see cref="IKeys.CopyAsync"/>, with 0 or 1 for the flags.</summary>
+    public const string Copy = "toy.copy";
+
+    /// <summary>The command <c>toy.expire key milliseconds rule</c>: <see cref="IKeys.ExpireAsync"/>, with -1 for never.</summary>
+    public const string Expire = "toy.expire";
+
+    /// <summary>
+    /// The command <c>toy.settle key</c>, which writes an unsettled head anew. Returns 0 if the head was settled already.
+    /// </summary>
+    public const string Settle = "toy.settle";
+
+    /// <summary>The command <c>toy.drop key</c>: <c>DEL</c> of a collection. Any other key stays as it is.</summary>
+    public const string Drop = "toy.drop";
+
+    /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as a step.</summary>
+    public const string Take = "toy.take";
+
+    /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>
+    public const int ChannelBytesMax = 4096;
+
+    public static IEnumerable<StoreCommand> All =>
+        [
+            .. (
+                (StoreCommand[])
+                    [
+                        Reads(Version, 2, VersionOf) with
+                        {
+                            IsStep = static _ => true,
+                        },
+                        Reads(Await, 3, VersionOf),
+                        Steps(Settle, 2, SettleHead),
+                        Merges(Drop, 2, static (keys, request) =>
+                            Reply.Of(request.Key(1) is var key && keys.TypeOf(key) > KeyType.String && keys.Delete(key))
+                        ),
+                        Steps(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
+                        Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
+                        Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),
+                        WritesAnywhere(Copy, 5, CopyAsync) with
+                        {
+                            KeyLast = 2,
+                            FindTarget = static _ => 2,
+                            IsStep = static request => request.Is(3, "0"u8),
+                        },
+                        WritesAnywhere(Expire, 4, ExpireAsync) with
+                        {
+                            IsStep = static request => !request.Is(3, "0"u8),
+                        },
+                    ]
+            ).Select(command => command with { Users = CommandUsers.Nodes }),
+            .. (
+                (StoreCommand[])
+                    [
+                        Reads("time", 1, static (keys, _) => TimeOf(keys.Now)),
+                        Reads("ping", -1, static (_, request) => request.Count > 1 ? new Reply.Bulk(request[1]) : new Reply.Simple("PONG")),
+                        Reads("echo", 2, static (_, request) => new Reply.Bulk(request[1])),
+                        Reads("select", 2, static (_, request) =>
+                            request.Integer(1) == 0 ? Reply.Ok : new Reply.Error("ERR DB index is out of range")
+                        ),
+                        Reads("publish", 3, static (keys, request) => Publish(keys, request, isSharded: false)),
+                        Reads("spublish", 3, static (keys, request) => Publish(keys, request, isSharded: true)),
+                    ]
+            ).Select(command => command with { Users = CommandUsers.Scripts, KeyFirst = 0, KeyLast = 0 }),
+        ];
+
+    /// <summary>True for a request of <see cref="Await"/>.</summary>
+    public static bool Awaits(Words request) => request.Is(0, "toy.await"u8);
+
+    /// <summary>True for a request that returns the version of its key.</summary>
+    public static bool AsksVersion(Words request) => request.Is(0, "toy.version"u8) || Awaits(request);
+
+    /// <summary>Returns the reply of <c>TIME</c>.</summary>
+    public static Reply TimeOf(DateTimeOffset now)
+    {
+        var (seconds, microseconds) = Math.DivRem((now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, 1_000_000);
+        return Reply.Of(((long[])[seconds, microseconds]).Select(part => Reply.Of(part.ToString(CultureInfo.InvariantCulture))));
+    }
+
+    /// <summary>Reads the reply of <see cref="Look"/>; null for an error.</summary>
+    public static KeyLook? LookOf(Reply reply) =>
+        reply is Reply.Array([Reply.Integer(var type), Reply.Integer(var expiry), Reply.Simple(var encoding), Reply.Integer(var bytes)])
+            ? new KeyLook((KeyType)type, MomentOf(expiry), encoding, bytes)
+            : null;
+
+    /// <summary>Reads the reply of <see cref="Dump"/>; null for an error.</summary>
+    public static KeyContent? ContentOf(Reply reply)
+    {
+        if (reply is not Reply.Array([Reply.Integer(var type), Reply.Integer(var expiry), Reply.Array(var parts)]))
+        {
+            return null;
+        }
+
+        if ((KeyType)type <= KeyType.String)
+        {
+            return new KeyContent(parts is [Reply.Bulk(var bytes)] ? new Value(bytes, null, MomentOf(expiry)) : null);
+        }
+
+        var collection = new Collection((KeyType)type);
+        for (var index = 0; index + 1 < parts.Count; index += 2)
+        {
+            collection.Put(((Reply.Bulk)parts[index]).Bytes.Span, ((Reply.Bulk)parts[index + 1]).Bytes.Span);
+        }
+
+        return new KeyContent(null, collection, MomentOf(expiry));
+    }
+
+    /// <summary>Returns the request that changes the expiry of a key.</summary>
+    public static Words ToExpire(Key key, Update.Expire expire) => Words.Of(Expire, key, NumberOf(expire.At), (int)expire.Rule);
+
+    private static Reply VersionOf(Keyspace keys, Words request) => Reply.Of(keys[request.Key(1)].Version);
+
+    private static Reply SettleHead(Keyspace keys, Words request)
+    {
+        var key = keys[request.Key(1)];
+        if (key is { IsUnsettled: true, Changes: 0 })
+        {
+            keys.Touch(key.Key);
+        }
+
+        return Reply.Of(key.IsUnsettled);
+    }
+
+    private static Reply ReplyOf(KeyLook look) =>
+        Reply.Of([
+            Reply.Of((long)look.Type),
+            Reply.Of(NumberOf(look.ExpiresAt)),
+            new Reply.Simple(look.Encoding ?? ""),
+            Reply.Of(look.Bytes),
+        ]);
+
+    private static Reply ReplyOf(KeyContent content) =>
+        Reply.Of([
+            Reply.Of((long)content.Type),
+            Reply.Of(NumberOf(content.ExpiresAt)),
+            content.String is { } value
+                ? Reply.Of([new Reply.Bulk(value.Bytes)])
+                : Reply.Of(HashCommands.NamesAndValues(content.Collection?.All)),
+        ]);
+
+    private static ValueTask<Reply> CopyAsync(IKeys keys, Words request) =>
+        keys.CopyAsync(request.Key(1), request.Key(2), replaces: request.Integer(3) == 1, moves: request.Integer(4) == 1);
+
+    private static ValueTask<Reply> ExpireAsync(IKeys keys, Words request) =>
+        keys.ExpireAsync(request.Key(1), new Update.Expire(MomentOf(request.Integer(2))) { Rule = (ExpireRule)request.Integer(3) });
+
+    // The message leaves when the script has ended, so its receivers are not known.
+    private static Reply Publish(Keyspace keys, Words request, bool isSharded)
+    {
+        if (request[1].Length > ChannelBytesMax)
+        {
+            return Errors.LongChannel;
+        }
+
+        keys.Publish(isSharded, request[1], request[2]);
+        return Reply.Zero;
+    }
+
+    private static long NumberOf(DateTimeOffset? moment) => moment?.ToUnixTimeMilliseconds() ?? -1;
+
+    private static DateTimeOffset? MomentOf(long number) => number < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(number);
+}

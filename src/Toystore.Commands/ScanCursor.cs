@@ -1,0 +1,51 @@
+using System.Globalization;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+
+namespace Toystore.Commands;
+
+/// <summary>
+/// A cursor of <c>SCAN</c>, <c>HSCAN</c>, <c>SSCAN</c> or <c>ZSCAN</c>. Every key and element has a position of 63 bits that follows from
+/// its name, so no node has to remember a scan. A cursor is the first 32 bits of the next position, because clients keep it in a double,
+/// and Lua prints only 14 digits of one. All names that share a cursor are on one page. 0 is the beginning and the end.
+/// </summary>
+/// <remarks>
+/// The previous release gives out whole positions. A scan that has got such a <em>long</em> cursor goes on with long ones, which both
+/// releases understand. The previous release takes a short cursor for the beginning, so a scan that moves there repeats names once, and
+/// misses none. With 53 bits the two forms could not be told apart.
+/// </remarks>
+/// <param name="Number">The number that the client sees.</param>
+internal readonly record struct ScanCursor(ulong Number)
+{
+    private const int PositionBits = 63;
+    private const int ShortBits = 32;
+    private const int KeyHashBits = PositionBits - 14; // the position of a key begins with its slot
+
+    /// <summary>True for a number that no node gives out, and that nothing follows.</summary>
+    public bool IsBeyondEnd => Number >> PositionBits != 0;
+
+    /// <summary>The first position of the cursor's page.</summary>
+    public ulong Position => Number << DroppedBits;
+
+    /// <summary>The <see cref="Position"/> among keys: a slot, and a hash in that slot.</summary>
+    public (Slot Slot, KeyHash Hash) KeyPosition =>
+        (new Slot((ushort)(Position >> KeyHashBits)), new KeyHash(Position << (64 - KeyHashBits)));
+
+    private int DroppedBits => Number >> ShortBits == 0 ? PositionBits - ShortBits : 0;
+
+    /// <summary>Parses a cursor.</summary>
+    /// <exception cref="CommandException">The text is no unsigned number.</exception>
+    public static ScanCursor Parse(ReadOnlySpan<byte> text) =>
+        ulong.TryParse(text, out var number) ? new ScanCursor(number) : throw new CommandException("ERR invalid cursor");
+
+    /// <summary>Returns the cursor, in the form of this one, of an element at or after <see cref="Position"/>.</summary>
+    public ScanCursor Of(Element element) => new(element.Cursor >> DroppedBits);
+
+    /// <summary>Returns the cursor, in the form of this one, of a key at or after <see cref="Position"/>.</summary>
+    public ScanCursor Of(Slot slot, KeyHash hash) =>
+        new((((ulong)slot.Index << KeyHashBits) | (hash.Value >> (64 - KeyHashBits))) >> DroppedBits);
+
+    /// <summary>Returns the reply of a scan that goes on at this cursor.</summary>
+    public Reply ReplyWith(Reply page) => new Reply.Array([Reply.Of(Number.ToString(CultureInfo.InvariantCulture)), page]);
+}

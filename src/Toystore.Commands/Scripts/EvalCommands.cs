@@ -1,0 +1,51 @@
+using Toystore.Commands.Scripts.Lua;
+
+namespace Toystore.Commands.Scripts;
+
+/// <summary>The commands <c>EVAL</c> and <c>EVAL_RO</c>. A door turns <c>EVALSHA</c> into these, so a request has its source.</summary>
+internal static class EvalCommands
+{
+    /// <summary>The work that a script may do: about a second.</summary>
+    public const long StepsMax = 200_000_000;
+
+    /// <summary>The memory that a script may allocate, garbage included.</summary>
+    public static readonly long BytesMax = MemoryShares.OfProcess.ClientValues;
+
+    public static IEnumerable<StoreCommand> All =>
+        (
+            (StoreCommand[])
+                [
+                    StoreCommand.Steps("eval", -3, static (keys, request) => Evaluate(keys, request, mayWrite: true)),
+                    StoreCommand.Reads("eval_ro", -3, static (keys, request) => Evaluate(keys, request, mayWrite: false)),
+                ]
+        ).Select(command =>
+            command with
+            {
+                KeyFirst = 0,
+                KeyLast = 0,
+                FindKeys = static request => request.CountedKeys(2),
+                IsOfOneSlot = true,
+                Users = CommandUsers.Clients,
+            }
+        );
+
+    /// <summary>Returns the number of keys in a request for a script.</summary>
+    /// <exception cref="CommandException">It is no number, or there are not as many.</exception>
+    public static int KeyCountOf(Words request) =>
+        request.Integer(2) switch
+        {
+            < 0 => throw new CommandException("ERR Number of keys can't be negative"),
+            var count when count > request.Count - 3 => throw new CommandException(
+                "ERR Number of keys can't be greater than number of args"
+            ),
+            var count => (int)count,
+        };
+
+    private static Reply Evaluate(Keyspace keys, Words request, bool mayWrite)
+    {
+        var (keyCount, script) = (KeyCountOf(request), Script.Of(request[1]));
+        return !mayWrite && script.DeclaresWrites == true
+            ? new Reply.Error("ERR Can not execute a script with write flag using *_ro command.")
+            : new ScriptRun(keys, new Budget(StepsMax, BytesMax), script.DeclaresWrites ?? mayWrite).Run(script, request, keyCount);
+    }
+}

@@ -1,0 +1,199 @@
+using System.Collections.Frozen;
+using System.Text;
+using Toystore.Commands.Scripts.Lua;
+using Toystore.Core.Access;
+
+namespace Toystore.Commands.Scripts;
+
+/// <summary>One run of a script on a keyspace: a machine that has <c>KEYS</c> and <c>ARGV</c>, and runs commands.</summary>
+/// <param name="keys">The keyspace.</param>
+/// <param name="budget">The bounds of the run.</param>
+/// <param name="mayWrite">False if commands that write are refused.</param>
+internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
+    : LuaMachine(budget, ScriptGlobals.Table, keys.Draws.Next() >> 16)
+{
+    private const int CommandSteps = 100;
+    private const int WordSteps = 20;
+    private const int ElementSteps = 10;
+    private const int ChangeBytes = 256;
+    private const int BytesCopiedInStep = 16;
+    private const int NameBytesMax = 32; // more than any command has
+    private const long StepsAfterGuess = 10_000_000; // a wrong guess may make a loop endless
+
+    private static readonly Reply NotHere = new Reply.Error(
+        "ERR Unknown Redis command called from script: scripts of Toystore do not have it; docs/scripts.md says which they have"
+    );
+
+    // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
+    private static readonly FrozenSet<string> Scanning = (
+        "bitcount bitop bitpos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore linsert lpos lrem "
+        + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore xinfo xpending zdiff "
+        + "zdiffstore zinter zintercard zinterstore zunion zunionstore"
+    )
+        .Split(' ')
+        .ToFrozenSet(StringComparer.Ordinal);
+
+    private readonly int _changesBefore = keys.Journal.Count;
+    private LuaTable? _keys;
+    private LuaTable? _arguments;
+
+    /// <summary>The version of the protocol in which commands answer the script: 2 or 3.</summary>
+    public int Version { get; set; } = 2;
+
+    /// <summary>Runs a script with the keys and arguments of a request for <c>EVAL</c>, and returns its result.</summary>
+    /// <exception cref="CommandException">The script has raised an error, or used up its budget.</exception>
+    /// <exception cref="KeysNeededException">The script uses keys that are not open.</exception>
+    public Reply Run(Script script, Words request, int keyCount)
+    {
+        (_keys, _arguments) = (TableOf(request, 3, 3 + keyCount), TableOf(request, 3 + keyCount, request.Count));
+        return keys.Guessing(() => ResultOf(script));
+    }
+
+    /// <summary>Runs a command whose words are strings and numbers.</summary>
+    /// <exception cref="KeysNeededException">A key is not open. No script can catch this.</exception>
+    /// <exception cref="CommandException">The budget or the time is used up. No script can catch this.</exception>
+    public Reply Command(ReadOnlySpan<LuaValue> values)
+    {
+        var words = new ReadOnlyMemory<byte>[values.Length];
+        Budget.Spend(CommandSteps + ((long)WordSteps * words.Length));
+        for (var index = 0; index < words.Length; index++)
+        {
+            if ((values[index].IsNumber ? LuaNumbers.Text(Budget, values[index].Number, 17) : values[index].AsString) is not { } word)
+            {
+                return new Reply.Error("ERR Lua redis lib command arguments must be strings or integers");
+            }
+
+            Budget.Allocate(word.Length);
+            words[index] = word.Detached();
+        }
+
+        return words.Length == 0
+            ? new Reply.Error("ERR Please specify at least one argument for this redis lib call")
+            : StoreCommands.Find(words[0].Span) switch
+            {
+                null when Rights.Find(Encoding.Latin1.GetString(words[0].Span[..Math.Min(words[0].Length, NameBytesMax)])) is not null =>
+                    NotHere,
+                null or { Users: CommandUsers.Nodes } => new Reply.Error("ERR Unknown Redis command called from script"),
+                var command when !command.Takes(words.Length) => new Reply.Error(
+                    "ERR Wrong number of args calling Redis command from script"
+                ),
+                { Users: CommandUsers.Clients } => new Reply.Error("ERR This Redis command is not allowed from script"),
+                { IsWrite: true } or { Name: "publish" or "spublish" } when !mayWrite => new Reply.Error(
+                    "ERR Write commands are not allowed from read-only scripts."
+                ),
+                var command => RunAndPay(command, new WordList(words)),
+            };
+    }
+
+    /// <inheritdoc/>
+    public override LuaValue OwnGlobal(LuaString name) =>
+        name.Span.SequenceEqual("KEYS"u8) ? _keys
+        : name.Span.SequenceEqual("ARGV"u8) ? _arguments
+        : null;
+
+    private Reply ResultOf(Script script)
+    {
+        if (TryCall(script.Main, 0) is not { } error)
+        {
+            return ScriptReplies.ReplyOf(this, Pop(0));
+        }
+
+        var text = error.Value.AsTable is { } table
+            ? ScriptReplies.Line(table[ScriptReplies.Error].ToText(Budget) ?? new LuaString("ERR unknown error"))
+            : $"ERR {ScriptReplies.Line(BaseLibrary.TextOf(this, error.Value))}";
+        var place = error.Site is { } site
+            ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
+            : "";
+        throw new CommandException(ScriptReplies.Line(text) + ScriptReplies.Line(place));
+    }
+
+    private LuaTable TableOf(Words request, int from, int to)
+    {
+        var table = LuaTable.Of(Budget);
+        for (var index = from; index < to; index++)
+        {
+            table.Append([LuaString.Of(request.Take(index))]);
+        }
+
+        return table;
+    }
+
+    // The journal keeps what a script has overwritten, so each change counts as memory. A string that is changed again and again, as by
+    // SETBIT or APPEND, is kept once, and its copies count as work.
+    private Reply RunAndPay(StoreCommand command, WordList request)
+    {
+        if (keys.Permit is { } permit)
+        {
+            var right = Rights.Of(command.Name).For(request);
+            var denial = permit.Judge(right, request, command.KeysOf(request));
+            if ((denial.IsThere ? denial : permit.JudgeUnnamed(right, request)) is { IsThere: true } refused)
+            {
+                keys.NoteRefusal(right, refused, request);
+                return refused.ToScriptError(right, request);
+            }
+        }
+
+        // The steps of a command are an estimate, which may be far too low.
+        if (keys.Until is var (deadline, time) && time.GetTimestamp() >= deadline)
+        {
+            throw new CommandException("TRYAGAIN The time of the script's request is up. It was ended, and has written nothing.");
+        }
+
+        var mark = keys.Journal.Count;
+        Budget.Spend(StepsOf(command, request));
+        var reply = keys.Run(request);
+        Budget.Limit(keys.HasGuessed ? StepsAfterGuess : long.MaxValue);
+        Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
+        if (keys.Journal.Count == mark + 1 && keys.Journal[mark] is Change.OfKey(var key, var before) && keys.JoinLast(_changesBefore))
+        {
+            Budget.Spend(BytesOf(key.Content) / BytesCopiedInStep);
+            Budget.Allocate(ChangeBytes + Math.Max(0, BytesOf(key.Content) - BytesOf(before)));
+        }
+
+        for (var index = mark; index < keys.Journal.Count; index++)
+        {
+            Budget.Allocate(
+                ChangeBytes
+                    + keys.Journal[index] switch
+                    {
+                        Change.OfKey change => change.Key.Content.String?.Bytes.Length ?? 0,
+                        Change.OfElement change => change.After?.Length ?? 0,
+                        _ => 0,
+                    }
+            );
+        }
+
+        return reply;
+    }
+
+    // Returns an estimate of the work that shows neither in the reply nor in the journal.
+    private long StepsOf(StoreCommand command, WordList request) =>
+        command.Name switch
+        {
+            "lcs" => ContentsOf(command, request).Aggregate(1L, static (pairs, content) => pairs * BytesOf(content)),
+            "hscan" or "sscan" or "zscan" => ElementSteps
+                * Math.Min(
+                    ContentsOf(command, request).Sum(CountOf),
+                    Enumerable
+                        .Range(3, request.Count - 3)
+                        .Max(index => request.TryInteger(index, out var count) ? Math.Max(0, count) : (long?)0)
+                        ?? 0
+                ),
+            "xpending" when request.Count > 3 && !request.Is(3, "IDLE"u8) => 0,
+            var name when Scanning.Contains(name) => ContentsOf(command, request)
+                .Sum(static content => (ElementSteps * CountOf(content)) + (BytesOf(content) / 4)),
+            _ => 0,
+        };
+
+    private IEnumerable<KeyContent> ContentsOf(StoreCommand command, WordList request)
+    {
+        foreach (var index in command.KeysOf(request))
+        {
+            yield return request.TryKey(index, out var key) ? keys.IfOpen(key)?.Content ?? default : default;
+        }
+    }
+
+    private static long CountOf(KeyContent content) => content.Collection?.Count ?? 0;
+
+    private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
+}

@@ -1,0 +1,186 @@
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands;
+
+/// <summary>Commands for sets. A member is the name of an element without a value.</summary>
+internal static class SetCommands
+{
+    private const int SortedMax = 512;
+
+    private delegate IEnumerable<Element> Combination(Keyspace keys, List<Collection?> sets);
+
+    public static IEnumerable<StoreCommand> All =>
+        [
+            Merges("sadd", -3, Add),
+            Merges("srem", -3, static (keys, request) => Remove(Find(keys, request), request)),
+            Steps("spop", -2, Pop),
+            Steps("smove", 4, Move) with
+            {
+                KeyLast = 2,
+                AcrossSlotsAsync = MoveAsync,
+            },
+            Reads("sismember", 3, static (keys, request) => Reply.Of(Find(keys, request)?.Find(request.Word(2)) is not null)),
+            Reads("smismember", -3, HasEach),
+            Reads("scard", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Count ?? 0)),
+            Reads("smembers", 2, static (keys, request) => Members(Find(keys, request)?.All ?? [])),
+            Reads("srandmember", -2, Draw),
+            Reads("sscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Set, Names)),
+            Reads("sintercard", -3, CountCommon) with
+            {
+                KeyFirst = 0,
+                KeyLast = 0,
+                FindKeys = static request => request.CountedKeys(1),
+            },
+            .. Combining("sunion", Union),
+            .. Combining("sinter", Intersection),
+            .. Combining("sdiff", Difference),
+        ];
+
+    /// <summary>Returns the names of elements.</summary>
+    public static IEnumerable<Reply> Names(IEnumerable<Element>? elements) =>
+        (elements ?? []).Select(static element => (Reply)new Reply.Bulk(element.Name));
+
+    /// <summary>Removes the elements that a request names after its key, and returns how many there were.</summary>
+    public static Reply Remove(Collection? collection, Words request) =>
+        Reply.Of(Enumerable.Range(2, request.Count - 2).Count(index => collection?.Remove(request.Word(index)) == true));
+
+    private static Collection? Find(Keyspace keys, Words request) => keys.Find(request.Key(1), KeyType.Set);
+
+    // Redis returns a small set of numbers in ascending order, and people have come to expect that.
+    private static Reply.Set Members(IReadOnlyCollection<Element> members) =>
+        new([
+            .. Names(
+                members.Count <= SortedMax && members.All(static member => Arguments.TryInteger(member.Name.Span, out _))
+                    ? members.OrderBy(static member => long.Parse(member.Name.Span, provider: null))
+                    : members
+            ),
+        ]);
+
+    private static Reply Add(Keyspace keys, Words request)
+    {
+        var (set, added) = (keys.FindOrCreate(request.Key(1), KeyType.Set), 0);
+        for (var index = 2; index < request.Count; index++)
+        {
+            added += set.Put(request.Word(index)) ? 1 : 0;
+        }
+
+        return Reply.Of(added);
+    }
+
+    private static Reply HasEach(Keyspace keys, Words request)
+    {
+        var set = Find(keys, request);
+        return Reply.Of(Enumerable.Range(2, request.Count - 2).Select(index => Reply.Of(set?.Find(request.Word(index)) is not null)));
+    }
+
+    private static Reply Pop(Keyspace keys, Words request)
+    {
+        if (request.Count > 3)
+        {
+            return Errors.Syntax;
+        }
+
+        var count = request.Count == 3 ? request.AtLeast(2, 0, Errors.NotPositive) : 1;
+        var set = Find(keys, request);
+        var drawn = ElementChoice.Draw(keys, set, count);
+        drawn.ForEach(member => set!.Remove(member.Name.Span));
+        return request.Count == 3 ? new Reply.Set([.. Names(drawn)]) : Reply.OrNull(drawn.FirstOrDefault()?.Name);
+    }
+
+    private static Reply Draw(Keyspace keys, Words request)
+    {
+        if (request.Count > 3)
+        {
+            return Errors.Syntax;
+        }
+
+        var count = request.Count == 3 ? ElementChoice.DrawsOf(request, 2) : 1;
+        var drawn = ElementChoice.Draw(keys, Find(keys, request), count);
+        return request.Count == 3 ? Reply.Of(Names(drawn)) : Reply.OrNull(drawn.FirstOrDefault()?.Name);
+    }
+
+    private static Reply Move(Keyspace keys, Words request)
+    {
+        if (Find(keys, request) is not { } source)
+        {
+            return Reply.Zero;
+        }
+
+        var isSame = keys.Find(request.Key(2), KeyType.Set) == source;
+        var isThere = source.Find(request.Word(3)) is not null;
+        if (isThere && !isSame)
+        {
+            source.Remove(request.Word(3));
+            keys.FindOrCreate(request.Key(2), KeyType.Set).Put(request.Word(3));
+        }
+
+        return Reply.Of(isThere);
+    }
+
+    private static async ValueTask<Reply> MoveAsync(ICommandRunner runner, Words request)
+    {
+        var taken = await ElementMoves.ProblemAsync(runner, "scard", request)
+            ?? await runner.RunAsync(Words.Of(NodeCommands.Take, request[1], request[3]));
+        return taken == Reply.One
+            ? await ElementMoves.GiveAsync(runner, Words.Of("sadd", request[2], request[3]), Words.Of("sadd", request[1], request[3]))
+                ?? taken
+            : taken;
+    }
+
+    private static IEnumerable<StoreCommand> Combining(string name, Combination combine) =>
+        [
+            Reads(name, -2, (keys, request) => Members([.. combine(keys, Sets(keys, request, 1, request.Count))])) with
+            {
+                KeyLast = -1,
+            },
+            Merges($"{name}store", -3, (keys, request) =>
+                Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))])
+            ) with
+            {
+                KeyLast = -1,
+            },
+        ];
+
+    private static List<Collection?> Sets(Keyspace keys, Words request, int first, int end) =>
+        [.. Enumerable.Range(first, end - first).Select(index => keys.Find(request.Key(index), KeyType.Set))];
+
+    private static IEnumerable<Element> Union(Keyspace keys, List<Collection?> sets) =>
+        sets.SelectMany(set => keys.Spending(set?.All ?? [], looksEach: 1)).Distinct(Collection.NameComparer.Instance);
+
+    private static IEnumerable<Element> Intersection(Keyspace keys, List<Collection?> sets) =>
+        keys.Spending(sets.MinBy(static set => set?.Count ?? 0)?.All ?? [], looksEach: sets.Count)
+            .Where(member => sets.TrueForAll(set => set!.Find(member.Name.Span) is not null));
+
+    private static IEnumerable<Element> Difference(Keyspace keys, List<Collection?> sets) =>
+        keys.Spending(sets[0]?.All ?? [], looksEach: sets.Count)
+            .Where(member => sets.Skip(1).All(set => set?.Find(member.Name.Span) is null));
+
+    private static Reply Store(Keyspace keys, Words request, List<Element> members)
+    {
+        var target = keys.Create(request.Key(1), KeyType.Set);
+        members.ForEach(member => target.Put(member.Name.Span));
+        return Reply.Of(members.Count);
+    }
+
+    private static Reply CountCommon(Keyspace keys, Words request)
+    {
+        var count = request.AtLeast(1, 1, new Reply.Error("ERR numkeys should be greater than 0"));
+        if (count > request.Count - 2)
+        {
+            return new Reply.Error("ERR Number of keys can't be greater than number of args");
+        }
+
+        var (end, limit) = (2 + (int)count, 0L);
+        for (var index = end; index < request.Count; index += 2)
+        {
+            limit =
+                request.Is(index, "LIMIT"u8) && index + 1 < request.Count
+                    ? request.AtLeast(index + 1, 0, new Reply.Error("ERR LIMIT can't be negative"))
+                    : throw new CommandException(Errors.Syntax);
+        }
+
+        return Reply.Of(
+            Intersection(keys, Sets(keys, request, 2, end)).Take(limit is > 0 and < int.MaxValue ? (int)limit : int.MaxValue).Count()
+        );
+    }
+}

@@ -1,0 +1,149 @@
+namespace Toystore.Commands;
+
+/// <summary>A Redis command about keys. It runs at the first owner of their slot, on a <see cref="Keyspace"/>, and never waits.</summary>
+/// <param name="Name">The name, in lower case.</param>
+/// <param name="Arity">The number of words in a request, including the name; a negative number stands for that many or more.</param>
+/// <param name="Run">The action. It may throw <see cref="CommandException"/>, and may be run again from its beginning.</param>
+internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words, Reply> Run)
+{
+    /// <summary>True if the command may change keys.</summary>
+    public bool IsWrite { get; init; }
+
+    /// <summary>The function that says whether a request of a command that may write only reads; null if none does.</summary>
+    public Func<Words, bool>? OnlyReads { get; init; }
+
+    /// <summary>True if a request may read keys that it does not name, so that it has to wait for all others of its connection.</summary>
+    public bool ReadsAnyKey { get; init; }
+
+    /// <summary>
+    /// The function that says whether a request is a step: what it writes depends on what it finds, as with a pop. A step needs strict
+    /// quorums, and is refused on the smaller side of a partition. Other writes are done there, and merged afterwards.
+    /// </summary>
+    public Func<Words, bool> IsStep { get; init; } = static _ => false;
+
+    /// <summary>
+    /// The index of the first key among the words of a request; 0 if <see cref="FindKeys"/> has to look, or there is none.
+    /// </summary>
+    public int KeyFirst { get; init; } = 1;
+
+    /// <summary>The index of the last key; -1 for the last word, -2 for the one before it.</summary>
+    public int KeyLast { get; init; } = 1;
+
+    /// <summary>The distance from one key to the next, in words.</summary>
+    public int KeyStep { get; init; } = 1;
+
+    /// <summary>
+    /// The function that finds the indexes of all keys, if these depend on the arguments; null otherwise. Must not throw.
+    /// </summary>
+    public Func<Words, IEnumerable<int>>? FindKeys { get; init; }
+
+    /// <summary>
+    /// The function that finds the index of the key whose owner runs a request, if that is not the first key. Keys of other slots are
+    /// fetched before, and can only be read. Must not throw.
+    /// </summary>
+    public Func<Words, int>? FindTarget { get; init; }
+
+    /// <summary>
+    /// The function that returns the length in bytes to which a request pads the string of its first key; null if none does. Must not
+    /// throw.
+    /// </summary>
+    public Func<Words, long>? PadsTo { get; init; }
+
+    /// <summary>True if all keys that a request uses have to be in one slot.</summary>
+    public bool IsOfOneSlot { get; init; }
+
+    /// <summary>The action for a request that may write keys of several slots, step by step; null if only one key is written.</summary>
+    public Func<ICommandRunner, Words, ValueTask<Reply>>? AcrossSlotsAsync { get; init; }
+
+    /// <summary>
+    /// The function that says for how long a request waits if its reply is a null: it is run again whenever one of its keys has changed.
+    /// Returns null if it does not wait, and may throw <see cref="CommandException"/>. Nothing waits in a transaction or a script.
+    /// </summary>
+    public Func<Words, TimeSpan?>? WaitsFor { get; init; }
+
+    /// <summary>
+    /// The function that returns the words to run again and again in the place of a request that waits; null for its own.
+    /// </summary>
+    public Func<ICommandRunner, Words, ValueTask<Words>>? BeforeWaitingAsync { get; init; }
+
+    /// <summary>The action with which any node runs a request that is alone, without the first owner; null if there is none.</summary>
+    public Func<IKeys, Words, ValueTask<Reply>>? RunAnywhereAsync { get; init; }
+
+    /// <summary>The group, as <c>COMMAND DOCS</c> names it.</summary>
+    public string Group { get; init; } = "generic";
+
+    /// <summary>The callers that may send the command.</summary>
+    public CommandUsers Users { get; init; }
+
+    /// <summary>Returns a command that only reads its first argument's key.</summary>
+    public static StoreCommand Reads(string name, int arity, Func<Keyspace, Words, Reply> run) => new(name, arity, run);
+
+    /// <summary>Returns a command that writes its first argument's key on any side of a partition.</summary>
+    public static StoreCommand Merges(string name, int arity, Func<Keyspace, Words, Reply> run) => new(name, arity, run) { IsWrite = true };
+
+    /// <summary>Returns a command that is a step (<see cref="IsStep"/>) on its first argument's key.</summary>
+    public static StoreCommand Steps(string name, int arity, Func<Keyspace, Words, Reply> run) =>
+        Merges(name, arity, run) with
+        {
+            IsStep = static _ => true,
+        };
+
+    /// <summary>Returns a command that reads, with an action for any <see cref="IKeys"/>.</summary>
+    public static StoreCommand ReadsAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
+        new(name, arity, (keys, request) => Whole(run(keys, request))) { RunAnywhereAsync = run };
+
+    /// <summary>
+    /// Returns a command that writes, with an action for any <see cref="IKeys"/>. It is a step unless it only sets or deletes.
+    /// </summary>
+    public static StoreCommand WritesAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
+        ReadsAnywhere(name, arity, run) with
+        {
+            IsWrite = true,
+            IsStep = name switch
+            {
+                "setex" or "psetex" or "mset" or "del" or "unlink" or "persist" => static _ => false,
+                "expire" or "pexpire" or "expireat" or "pexpireat" => static request => request.Count > 3,
+                "set" => static request => request.Count != 3 && !(request.Count == 5 && Expiry.IsWord(request, 3)),
+                _ => static _ => true,
+            },
+        };
+
+    /// <summary>True if a request for this command may have this number of words.</summary>
+    public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
+
+    /// <summary>True if a request may change keys.</summary>
+    public bool Writes(Words request) => IsWrite && OnlyReads?.Invoke(request) != true;
+
+    /// <summary>Returns the indexes of the keys in a request that has a valid number of words.</summary>
+    public KeyPlaces KeysOf(Words request) =>
+        FindKeys is { } find ? KeyPlaces.Of([.. find(request)]) : KeyPlaces.Of(KeyFirst, KeyLast, KeyStep, request.Count);
+
+    // A keyspace answers at once, so its commands have ended when they return.
+    private static Reply Whole(ValueTask<Reply> running) =>
+        running.AsTask().GetAwaiter().GetResult() is var reply && reply is Reply.Long many
+            ? Whole(many.Others.WholeAsync(many.First))
+            : reply;
+}
+
+/// <summary>The callers that may send a command.</summary>
+internal enum CommandUsers
+{
+    /// <summary>Clients and scripts.</summary>
+    All,
+
+    /// <summary>Clients, but no scripts.</summary>
+    Clients,
+
+    /// <summary>Scripts. Clients get a command of the same name from their door.</summary>
+    Scripts,
+
+    /// <summary>Nodes, for work of their own.</summary>
+    Nodes,
+}
+
+/// <summary>Runs commands, each at the first owner of its keys.</summary>
+internal interface ICommandRunner
+{
+    /// <summary>Runs one command of <see cref="StoreCommands"/>, without waiting for elements. A failure is an error reply.</summary>
+    ValueTask<Reply> RunAsync(Words request);
+}

@@ -1,0 +1,169 @@
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands.Streams;
+
+/// <summary>The commands <c>XREAD</c> and <c>XREADGROUP</c>, which read several streams and may wait for entries.</summary>
+internal static class ReadCommands
+{
+    // The command "toy.lastid key [group]" of nodes returns what $ stands for, or the error that reading the key would give.
+    private const string LastId = "toy.lastid";
+
+    public static IEnumerable<StoreCommand> All =>
+        [
+            OfSeveral(Reads("xread", -4, Read)) with
+            {
+                BeforeWaitingAsync = WithFixedIdsAsync,
+            },
+            OfSeveral(Steps("xreadgroup", -7, Read)),
+            Reads(LastId, -2, LastIdOf) with
+            {
+                Users = CommandUsers.Nodes,
+                IsStep = static request => request.Count > 2,
+            },
+        ];
+
+    private static StoreCommand OfSeveral(StoreCommand command) =>
+        command with
+        {
+            KeyFirst = 0,
+            KeyLast = 0,
+            FindKeys = ReadOptions.KeysOf,
+            WaitsFor = static request => ReadOptions.Of(request).Wait,
+            AcrossSlotsAsync = InTurnAsync,
+        };
+
+    private static Reply Read(Keyspace keys, Words request)
+    {
+        var (options, nowMs) = (ReadOptions.Of(request), keys.Now.ToUnixTimeMilliseconds());
+        var found = new List<Reply>();
+        foreach (var key in options.Keys)
+        {
+            var stream = StoredStream.Find(keys, request.Key(key));
+            var group = options.Group > 0 ? GroupOf(stream, request, key, options.Group) : null;
+            var entries = (group, options.IdOf(request, key)) switch
+            {
+                (null, { } after) => stream is null ? null : OrNone(stream, stream.After(after, options.Count)),
+                (null, null) => null,
+                (_, { } after) => Repeat(keys, group, request[options.Group + 1], after, options.Count, nowMs),
+                (_, null) => OrNone(group.Stream, Deliver(group, request[options.Group + 1], options, nowMs)),
+            };
+            if (entries is not null)
+            {
+                found.AddRange(new Reply.Bulk(request[key]), entries);
+            }
+        }
+
+        return ReplyOf(found);
+    }
+
+    private static Reply? OrNone(StoredStream stream, List<Element> entries) =>
+        entries.Count > 0 ? Reply.Of(entries.Select(stream.ReplyOf)) : null;
+
+    private static Reply ReplyOf(List<Reply> keysAndEntries) =>
+        keysAndEntries.Count == 0
+            ? Reply.NullArray.Instance
+            : new Reply.Either(Reply.Of(keysAndEntries.Chunk(2).Select(Reply.Of)), new Reply.Map(keysAndEntries));
+
+    private static ConsumerGroup GroupOf(StoredStream? stream, Words request, int key, int group) =>
+        ConsumerGroup.Find(stream, request[group])
+        ?? throw new CommandException($"{GroupErrors.NoKeyOrGroup(request, key, group)} in XREADGROUP with GROUP option");
+
+    // Nothing is written if nothing is new: a write would wake the other consumers that wait, and theirs this one.
+    private static List<Element> Deliver(ConsumerGroup group, ReadOnlyMemory<byte> consumer, ReadOptions options, long nowMs)
+    {
+        var entries = group.Stream.After(group.LastDeliveredId, options.Count);
+        if (entries.Count > 0)
+        {
+            var ids = entries.ConvertAll(StoredStream.IdOf);
+            group.MoveTo(ids[^1], ids.Aggregate(group.EntriesRead, new ReadCounts(group.Stream).After));
+            group.See(consumer, nowMs);
+            foreach (var id in options.IsAcknowledged ? [] : ids)
+            {
+                group.Put(new PendingEntry(id, consumer, nowMs, Deliveries: 1));
+            }
+        }
+
+        return entries;
+    }
+
+    // Delivers a consumer's pending entries again. One that was deleted is its ID with a null.
+    private static Reply.Array Repeat(
+        Keyspace keys,
+        ConsumerGroup group,
+        ReadOnlyMemory<byte> consumer,
+        StreamId after,
+        long count,
+        long nowMs
+    )
+    {
+        group.See(consumer, nowMs);
+        var replies = new List<Reply>();
+        foreach (var pending in group.PendingOf(consumer, after.Next, StreamId.Max).Take(count).Select(PendingEntry.Of))
+        {
+            if (group.Stream.Between(pending.Id, pending.Id).Take() is { Count: > 0 } entries)
+            {
+                replies.AddRange(entries.Select(group.Stream.ReplyOf));
+                group.Put(pending with { DeliveredAtMs = nowMs, Deliveries = pending.Deliveries + 1 });
+            }
+            else
+            {
+                replies.Add(keys.ReplyLimit.Admit(Reply.Of([pending.Id.ToReply(), Reply.NullArray.Instance])));
+            }
+        }
+
+        return new Reply.Array(replies);
+    }
+
+    private static Reply LastIdOf(Keyspace keys, Words request)
+    {
+        var stream = StoredStream.Find(keys, request.Key(1));
+        return ((request.Count > 2 ? GroupOf(stream, request, 1, 2).Stream : stream)?.LastId ?? StreamId.Min).ToReply();
+    }
+
+    // A request that waits is run again and again, but $ has to stay the ID that was the last when it came.
+    private static async ValueTask<Words> WithFixedIdsAsync(ICommandRunner runner, Words request)
+    {
+        var (options, words) = (ReadOptions.Of(request), request.Kept().All.ToArray());
+        foreach (var key in options.Keys.Where(key => request.Is(key + options.Streams, "$"u8)))
+        {
+            var reply = await runner.RunAsync(Words.Of(LastId, words[key]));
+            words[key + options.Streams] = reply is Reply.Bulk(var id) ? id : throw new CommandException(reply);
+        }
+
+        return new WordList(words);
+    }
+
+    // All streams of a group are checked before the first delivers. If one fails all the same, what the others delivered is the reply.
+    private static async ValueTask<Reply> InTurnAsync(ICommandRunner runner, Words request)
+    {
+        var options = ReadOptions.Of(request);
+        foreach (var key in options.Group > 0 ? options.Keys : [])
+        {
+            if (await runner.RunAsync(Words.Of(LastId, request[key], request[options.Group])) is Reply.Error problem)
+            {
+                return problem;
+            }
+
+            options.IdOf(request, key);
+        }
+
+        var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
+        var limit = new ReplyLimit();
+        foreach (var key in options.Keys)
+        {
+            var one = new WordList([.. beginning, request[key], request[key + options.Streams]]);
+            switch (limit.IsExceeded ? limit.Refusal : limit.Count(await runner.RunAsync(one)))
+            {
+                case Reply.Either(_, Reply.Map(var keyAndEntries)):
+                    found.AddRange(keyAndEntries);
+                    break;
+                case Reply.Error problem:
+                    return options.Group > 0 && found.Count > 0 ? ReplyOf(found) : problem;
+                default:
+                    break; // nothing is new in this stream
+            }
+        }
+
+        return ReplyOf(found);
+    }
+}

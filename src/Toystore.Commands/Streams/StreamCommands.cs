@@ -1,0 +1,164 @@
+using static Toystore.Commands.StoreCommand;
+
+namespace Toystore.Commands.Streams;
+
+/// <summary>Commands that add, list and remove the entries of a stream, and the table of all commands for streams.</summary>
+internal static class StreamCommands
+{
+    public static IEnumerable<StoreCommand> All =>
+        [
+            Merges("xadd", -5, Add) with
+            {
+                IsStep = NamesId,
+            },
+            Merges("xdel", -3, Delete),
+            Merges("xtrim", -4, Trim),
+            Steps("xsetid", -3, SetId),
+            Reads("xlen", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Entries.Count ?? 0)),
+            Reads("xrange", -4, static (keys, request) => Range(keys, request, isReversed: false)),
+            Reads("xrevrange", -4, static (keys, request) => Range(keys, request, isReversed: true)),
+            .. ReadCommands.All,
+            .. PendingCommands.All,
+            GroupCommand.Command,
+            DescribeCommand.Command,
+        ];
+
+    private static StoredStream? Find(Keyspace keys, Words request) => StoredStream.Find(keys, request.Key(1));
+
+    // An ID from the client promises that no other entry has it or a higher one, which only the larger side of a partition can know.
+    private static bool NamesId(Words request)
+    {
+        try
+        {
+            return Trimming.Read(request, isAdding: true).End is var at && at < request.Count && !request.Is(at, "*"u8);
+        }
+        catch (CommandException)
+        {
+            return false; // the run reports the mistake, and writes nothing
+        }
+    }
+
+    private static Reply Add(Keyspace keys, Words request)
+    {
+        var options = Trimming.Read(request, isAdding: true);
+        var (least, most) = AllowedIds(options.End < request.Count ? request.Word(options.End) : "*"u8, keys.Now);
+        options.Check(isAdding: true);
+        if (request.Count - options.End - 1 is var strings && (strings < 2 || strings % 2 == 1))
+        {
+            return Errors.Arity("xadd");
+        }
+
+        if (most == StreamId.Min)
+        {
+            return new Reply.Error("ERR The ID specified in XADD must be greater than 0-0");
+        }
+
+        if ((Find(keys, request) ?? (options.NeedsStream ? null : StoredStream.Create(keys, request.Key(1)))) is not { } stream)
+        {
+            return Reply.Null.Instance;
+        }
+
+        var last = stream.LastId;
+        if (last >= most)
+        {
+            throw new CommandException(
+                last == StreamId.Max
+                    ? "ERR The stream has exhausted the last possible ID, unable to add more items"
+                    : "ERR The ID specified in XADD is equal or smaller than the target stream top item"
+            );
+        }
+
+        var id = StreamId.Higher(least, last.Next);
+        stream.Add(id, keys.Random.Next(), [.. Enumerable.Range(options.End + 1, strings).Select(index => request[index])]);
+        options.Apply(stream);
+        return id.ToReply();
+    }
+
+    // Returns the interval from which a new entry gets the lowest ID that is above the stream's last.
+    private static (StreamId Least, StreamId Most) AllowedIds(ReadOnlySpan<byte> text, DateTimeOffset now)
+    {
+        if (text is [(byte)'*'])
+        {
+            return (new StreamId((ulong)Math.Max(0, now.ToUnixTimeMilliseconds()), 0), StreamId.Max);
+        }
+
+        return text is [.. var milliseconds, (byte)'-', (byte)'*'] && !milliseconds.Contains((byte)'-')
+            ? (StreamId.Parse(milliseconds), StreamId.Parse(milliseconds, ulong.MaxValue))
+            : (StreamId.Parse(text), StreamId.Parse(text));
+    }
+
+    private static Reply Delete(Keyspace keys, Words request)
+    {
+        if (Find(keys, request) is not { } stream)
+        {
+            return Reply.Zero;
+        }
+
+        var ids = Enumerable.Range(2, request.Count - 2).Select(index => StreamId.Parse(request.Word(index)));
+        var entries = ids.Distinct().OrderBy(static id => id.Number).SelectMany(id => stream.Between(id, id).Walk()).ToList();
+        stream.Remove(entries, isTrimmed: false);
+        return Reply.Of(entries.DistinctBy(StoredStream.IdOf).Count());
+    }
+
+    private static Reply Trim(Keyspace keys, Words request)
+    {
+        var options = Trimming.Read(request, isAdding: false);
+        if (options.End < request.Count)
+        {
+            return Errors.Syntax;
+        }
+
+        options.Check(isAdding: false);
+        return Reply.Of(Find(keys, request) is { } stream ? options.Apply(stream) : 0);
+    }
+
+    private static Reply SetId(Keyspace keys, Words request)
+    {
+        var (id, added, maxDeleted) = (StreamId.Parse(request.Word(2)), default(long?), StreamId.Min);
+        for (var index = 3; index < request.Count; index += 2)
+        {
+            switch (index + 1 < request.Count ? request.Text(index).ToUpperInvariant() : "")
+            {
+                case "ENTRIESADDED" when (added = request.Integer(index + 1)) < 0:
+                    return new Reply.Error("ERR entries_added must be positive");
+                case "MAXDELETEDID" when (maxDeleted = StreamId.Parse(request.Word(index + 1))) > id:
+                    return new Reply.Error("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+                case "ENTRIESADDED" or "MAXDELETEDID":
+                    break;
+                default:
+                    return Errors.Syntax;
+            }
+        }
+
+        var stream = Find(keys, request) ?? throw new CommandException(Errors.NoSuchKey);
+        if (id < stream.TopId)
+        {
+            return new Reply.Error("ERR The ID specified in XSETID is smaller than the target stream top item");
+        }
+
+        if (added < stream.Entries.Count)
+        {
+            return new Reply.Error("ERR The entries_added specified in XSETID is smaller than the target stream length");
+        }
+
+        stream.SetFigures(id, maxDeleted == StreamId.Min ? stream.MaxDeletedId : maxDeleted, added ?? stream.Added);
+        return Reply.Ok;
+    }
+
+    private static Reply Range(Keyspace keys, Words request, bool isReversed)
+    {
+        var (first, last) = (StreamId.ParseStart(request.Word(isReversed ? 3 : 2)), StreamId.ParseEnd(request.Word(isReversed ? 2 : 3)));
+        var count = long.MaxValue;
+        for (var index = 4; index < request.Count; index += 2)
+        {
+            count =
+                index + 1 < request.Count && request.Is(index, "COUNT"u8)
+                    ? request.Integer(index + 1)
+                    : throw new CommandException(Errors.Syntax);
+        }
+
+        return Find(keys, request) is not { } stream ? Reply.Array.Empty
+            : count <= 0 ? Reply.NullArray.Instance
+            : Reply.Of(stream.Page(first, last, count, isReversed).Select(stream.ReplyOf));
+    }
+}

@@ -1,0 +1,203 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>
+/// Runs commands and transactions for this node's clients, wherever their keys are. A command with keys in several slots runs where it
+/// writes, on copies of the others; one that writes in several slots does so step by step.
+/// </summary>
+internal sealed partial class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs) : ICommandRunner
+{
+    private const int TriesMax = 8; // of a command that finds more keys whenever it runs
+
+    /// <summary>The gate that a leaving node closes to jobs that write.</summary>
+    public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
+
+    /// <inheritdoc/>
+    /// <remarks>This is for the node's own work, whose reads are never stale.</remarks>
+    public ValueTask<Reply> RunAsync(Words request) =>
+        Job.CommandOf(request) is var command && command.Takes(request.Count)
+            ? RunAsync(new Job([request.Kept()]) { RefusesStale = true })
+            : new(Errors.Arity(command.Name));
+
+    /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="marksStale">True to get an answer without a quorum wrapped in <see cref="Reply.Stale"/>.</param>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false)
+    {
+        if (Problem() is { } problem)
+        {
+            return problem;
+        }
+
+        if (!router.TryEnter())
+        {
+            return Errors.Of(new ReadOutcome.Overloaded(TimeSpan.Zero));
+        }
+
+        var writes = job.IsWrite;
+        if (writes && Leaving.BeginJob() is { } refusal)
+        {
+            router.Leave();
+            return refusal;
+        }
+
+        try
+        {
+            Count(job);
+            var began = parts.Time.GetTimestamp();
+            var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
+            reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
+            parts.Foreground.Observe(began);
+            var answer = Unmarked(reply);
+            return marksStale ? reply : answer;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+        finally
+        {
+            if (writes)
+            {
+                Leaving.EndJob();
+            }
+
+            router.Leave();
+        }
+    }
+
+    /// <summary>True if this node has a key in memory, and it holds a collection. A hint only: the copy may be stale.</summary>
+    public bool HoldsCollection(Key key) => parts.Replica.HasHead(key);
+
+    /// <summary>
+    /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
+    /// </summary>
+    public bool WritesAlike(Key key) =>
+        parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
+        && topology.Policies.For(key) != ConflictPolicy.Counters;
+
+    private Reply.Error? Problem() =>
+        parts.Cluster.Now.Topology.Level.Number is < ClusterLevel.OfCollections and var level
+            ? new Reply.Error(
+                $"ERR The cluster is at level {level}, and has collections, transactions and scripts from level {ClusterLevel.OfCollections} on: finish its upgrade with `toystore cluster upgrade --finish`."
+            )
+        : parts.IsInDoubt() ? new Reply.Error($"CLUSTERDOWN {Router.InDoubt}")
+        : null;
+
+    private void Count(Job job)
+    {
+        if (job.IsWrite)
+        {
+            parts.Counters.CountWrite();
+        }
+        else
+        {
+            parts.Counters.CountRead();
+        }
+    }
+
+    // Counts a stale reply, and returns it without its marker.
+    private Reply Unmarked(Reply reply)
+    {
+        if (reply is not Reply.Stale(var answer))
+        {
+            return reply;
+        }
+
+        parts.Counters.CountStaleRead();
+        return answer;
+    }
+
+    // Fetches the keys of other slots that a job names or turns out to need. `first`: the reply to its first try, if it has had one.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Reply> RouteAsync(Job job, Reply? first = null)
+    {
+        var hasSlot = !job.Keys.IsEmpty;
+        var slot = hasSlot ? Slot.Of(job.Keys[0]) : default;
+        var foreign = job.KeysOutside(slot);
+        if (foreign is not null)
+        {
+            if (job.IsOfOneSlot)
+            {
+                return Errors.CrossSlot;
+            }
+
+            var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+            if (command.AcrossSlotsAsync is { } run)
+            {
+                return await run(new Admitted(this, refusesStale: !job.MayBeStale), request);
+            }
+
+            slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
+            foreign = Unfetched(job, slot);
+        }
+
+        for (var tries = 0; tries < TriesMax; tries++)
+        {
+            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job)] };
+            var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
+            if (reply is not Reply.Needs(var needed))
+            {
+                return reply;
+            }
+
+            if (!job.IsOfOneSlot)
+            {
+                foreign = [.. needed];
+            }
+            else if (!hasSlot)
+            {
+                (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
+            }
+            else
+            {
+                return Errors.CrossSlot;
+            }
+        }
+
+        return new Reply.Error("TRYAGAIN The keys that the command reads have changed again and again; nothing was done.");
+    }
+
+    private static List<Key>? Unfetched(Job job, Slot slot) =>
+        job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));
+
+    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, Job job)
+    {
+        var distinct = keys.Distinct().ToList();
+        var dumps = await new OrderedReads(distinct.Count, DumpAsync).WholeAsync([]);
+        return dumps is Reply.Array(var all) ? [.. distinct.Zip(all)] : throw new CommandException(dumps);
+
+        async ValueTask<Reply> DumpAsync(int index)
+        {
+            var dump = new Job([Words.Of(NodeCommands.Dump, distinct[index]).Kept()])
+            {
+                IsStrict = job.IsStrict,
+                RefusesStale = !job.MayBeStale,
+            };
+            return Unmarked(await jobs.RunAsync(Slot.Of(distinct[index]), dump));
+        }
+    }
+
+    // Runs the steps of a command that has been let in. Overload must not refuse the one that puts an item back.
+    private sealed class Admitted(CommandRouter commands, bool refusesStale) : ICommandRunner
+    {
+        public async ValueTask<Reply> RunAsync(Words request)
+        {
+            try
+            {
+                return commands.Unmarked(await commands.RouteAsync(new Job([request.Kept()]) { RefusesStale = refusesStale }));
+            }
+            catch (CommandException wrong)
+            {
+                return wrong.Reply;
+            }
+        }
+    }
+}

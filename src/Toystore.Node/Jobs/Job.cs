@@ -1,0 +1,130 @@
+using System.Runtime.InteropServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>One command, or the commands of a transaction, to be run as one step at the first owner of a slot.</summary>
+/// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
+internal sealed record Job(IReadOnlyList<WordList> Commands)
+{
+    private Summary? _summary; // made when it is first needed, since a job passes many who ask
+
+    /// <summary>True for a transaction. Its reply is an array, or a null if a watched key has changed.</summary>
+    public bool IsTransaction { get; init; }
+
+    /// <summary>
+    /// True for a read that has to know all that <c>WATCH</c> has seen, and so is a step. After a stale reply <c>EXEC</c> would find the
+    /// watched version, and store what the client has made of an older one.
+    /// </summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>The keys that must still have these versions (<see cref="OpenKey.Version"/>).</summary>
+    public IReadOnlyList<(Key Key, long Version)> Watched { get; init; } = [];
+
+    /// <summary>Copies of the keys of other slots that the command reads, as <see cref="NodeCommands.Dump"/> has given them.</summary>
+    public IReadOnlyList<(Key Key, Reply Dump)> Foreign { get; init; } = [];
+
+    /// <summary>The user whose rights hold for the commands that the job's scripts call; null if these may do everything.</summary>
+    public string? User { get; init; }
+
+    /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
+    public bool RefusesStale { get; init; }
+
+    /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
+    public bool MayBeStale => !RefusesStale && !IsWrite && !IsStep && !IsOfOneSlot;
+
+    /// <summary>True if the job may use keys that it does not name: a script, or the patterns of a sort.</summary>
+    public bool MayUseOtherKeys => IsOfOneSlot || CommandOf(Commands[0]).Name is "sort" or "sort_ro";
+
+    /// <summary>True if the job may change keys.</summary>
+    public bool IsWrite => Summed.IsWrite;
+
+    /// <summary>True if the job may change keys, and has no command that only reads.</summary>
+    public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
+
+    /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
+    public bool IsStep => Summed.IsStep;
+
+    /// <summary>True if the job may use keys of its own slot only.</summary>
+    public bool IsOfOneSlot => IsTransaction || CommandOf(Commands[0]).IsOfOneSlot;
+
+    /// <summary>The length of all words, in bytes.</summary>
+    public long Bytes => Summed.Bytes;
+
+    /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
+    public ReadOnlySpan<Key> Keys => CollectionsMarshal.AsSpan(Summed.Keys);
+
+    /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
+    public Slot? OnlySlot => Keys is [var first, ..] && Slot.Of(first) is var slot && KeysOutside(slot) is null ? slot : null;
+
+    private Summary Summed => _summary ??= Sum();
+
+    /// <summary>Returns the command that a request of a job asks for.</summary>
+    public static StoreCommand CommandOf(Words request) => StoreCommands.Find(request.Word(0))!;
+
+    /// <summary>Returns the keys that the job names outside a slot; null if there are none.</summary>
+    public List<Key>? KeysOutside(Slot slot)
+    {
+        List<Key>? outside = null;
+        foreach (var key in Keys)
+        {
+            if (Slot.Of(key) != slot)
+            {
+                (outside ??= []).Add(key);
+            }
+        }
+
+        return outside;
+    }
+
+    private Summary Sum()
+    {
+        var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, IsStrict || Watched.Count > 0, 0L);
+        var hasRead = false;
+        for (var index = 0; index < Watched.Count; index++)
+        {
+            keys.Add(Watched[index].Key);
+        }
+
+        for (var index = 0; index < Commands.Count; index++)
+        {
+            var (request, command) = (Commands[index], CommandOf(Commands[index]));
+            var writes = command.Writes(request);
+            (isWrite, hasRead) = (isWrite || writes, hasRead || !writes);
+            isStep |= command.IsStep(request);
+            for (var word = 0; word < request.Count; word++)
+            {
+                bytes += request[word].Length;
+            }
+
+            foreach (var word in command.KeysOf(request))
+            {
+                if (Key.TryCreate(request[word], out var key))
+                {
+                    keys.Add(key);
+                }
+            }
+        }
+
+        return new Summary(keys, isWrite, hasRead, isStep, bytes);
+    }
+
+    private readonly record struct Summary(List<Key> Keys, bool IsWrite, bool HasRead, bool IsStep, long Bytes);
+}
+
+/// <summary>Jobs of one slot that a node has sent together.</summary>
+/// <param name="Jobs">The jobs, in the order in which they have to run.</param>
+/// <param name="IsToDeputy">True if an earlier owner was passed over that may be alive, so that no job may be a step.</param>
+internal sealed record JobBatch(Job[] Jobs, bool IsToDeputy)
+{
+    /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
+    public bool IsLastResort { get; init; }
+
+    /// <summary>True if the jobs that <see cref="Job.MayBeStale"/> are to be answered even without a quorum.</summary>
+    public bool AcceptsStale { get; init; }
+
+    /// <summary>True if any job may change keys.</summary>
+    public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
+}

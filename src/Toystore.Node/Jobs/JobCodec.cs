@@ -1,0 +1,331 @@
+using System.Buffers;
+using System.Text;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Versions;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>
+/// Encodes jobs and their replies, for the way between the node that a client asked and the one that runs them (docs/protocols/wire.md).
+/// </summary>
+internal static class JobCodec
+{
+    /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
+    public const int BytesMax = 100 << 20;
+
+    private const int BytesBesideWords = 64; // of a usual job
+    private const int ToDeputy = 1;
+    private const int LastResort = 2;
+    private const int OfTransaction = 1;
+    private const int OfUser = 2; // from ClusterLevel.OfAccess on
+    private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
+
+    /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
+    public static readonly Reply TooLarge = new Reply.Error(
+        $"ERR The reply has more than {BytesMax >> 20} MiB, which do not pass between nodes; nothing was done. Ask for it in parts."
+    );
+
+    private enum Tag : byte
+    {
+        Null,
+        NullArray,
+        Integer,
+        Double,
+        Boolean,
+        Bulk,
+        Simple,
+        Error,
+        Verbatim,
+        Array,
+        Set,
+        Map,
+        Pairs,
+        Either,
+        Needs,
+        Stale, // only in answer to a node that has asked for it
+    }
+
+    /// <summary>Encodes jobs.</summary>
+    public static ReadOnlyMemory<byte> Encode(JobBatch batch)
+    {
+        var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
+        var to = new ByteWriter(bytes);
+        to.U8((byte)((batch.IsToDeputy ? ToDeputy : 0) | (batch.IsLastResort ? LastResort : 0)));
+        to.Count(batch.Jobs.Length);
+        foreach (var job in batch.Jobs)
+        {
+            Write(to, job);
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    /// <summary>Decodes jobs, whose words are slices of the bytes; null if these are unsound, or name a command that is not here.</summary>
+    public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes);
+        var (flags, jobs) = (from.U8(max: ToDeputy | LastResort), new Job[from.Count(bytesEach: 4)]);
+        for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
+        {
+            jobs[index] = ReadJob(ref from);
+        }
+
+        return from.IsWhole && jobs.Length > 0
+            ? new JobBatch(jobs, (flags & ToDeputy) != 0) { IsLastResort = (flags & LastResort) != 0 }
+            : null;
+    }
+
+    /// <summary>Encodes replies. An error stands for one that is too large by itself; a round gives no others.</summary>
+    public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
+    {
+        if (SizeBound(replies, each: 0) is var size && size > BytesMax)
+        {
+            replies = [.. replies.Select(static reply => SizeBound(reply) > BytesMax ? TooLarge : reply)];
+            size = SizeBound(replies, each: 0);
+        }
+
+        var bytes = new ArrayBufferWriter<byte>((int)size + BytesBesideWords); // growing would take thrice the memory
+        var to = new ByteWriter(bytes);
+        to.Count(replies.Count);
+        foreach (var reply in replies)
+        {
+            Write(to, reply);
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    /// <summary>Decodes replies, whose strings are slices of the bytes; null if these are unsound.</summary>
+    public static Reply[]? DecodeReplies(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes);
+        var replies = ReadReplies(ref from, depth: 0);
+        return from.IsWhole ? replies : null;
+    }
+
+    /// <summary>
+    /// Returns an upper bound for the length of an encoded reply, in bytes, with <paramref name="each"/> more for each item.
+    /// </summary>
+    public static long SizeBound(Reply reply, int each = 0) =>
+        reply switch
+        {
+            Reply.Bulk(var bytes) => 6 + bytes.Length,
+            Reply.Simple(var text) => 6 + (3L * text.Length),
+            Reply.Error(var text) => 6 + (3L * text.Length),
+            Reply.Verbatim(var text) => 6 + (3L * text.Length),
+            _ => 9 + SizeBound(ItemsOf(reply) ?? [], each),
+        };
+
+    private static long SizeBound(IReadOnlyList<Reply> items, int each)
+    {
+        var bytes = 0L;
+        for (var index = 0; index < items.Count; index++)
+        {
+            bytes += each + SizeBound(items[index], each);
+        }
+
+        return bytes;
+    }
+
+    private static void Write(ByteWriter to, Job job)
+    {
+        to.U8((byte)((job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser)));
+        if (job.User is { } user)
+        {
+            to.Ascii(user);
+        }
+
+        to.Bool(job.IsStrict);
+        to.Count(job.Commands.Count);
+        foreach (var request in job.Commands)
+        {
+            to.Count(request.Count);
+            foreach (var word in request.All)
+            {
+                Write(to, word.Span);
+            }
+        }
+
+        to.Count(job.Watched.Count);
+        foreach (var (key, version) in job.Watched)
+        {
+            to.Key(key);
+            to.U64((ulong)version);
+        }
+
+        to.Count(job.Foreign.Count);
+        foreach (var (key, dump) in job.Foreign)
+        {
+            to.Key(key);
+            Write(to, dump);
+        }
+    }
+
+    private static Job ReadJob(ref ByteReader from)
+    {
+        var flags = from.U8(max: OfTransaction | OfUser);
+        var user = (flags & OfUser) != 0 ? from.Ascii() : null;
+        var (isTransaction, isStrict, commands) = ((flags & OfTransaction) != 0, from.Bool(), new WordList[from.Count(bytesEach: 2)]);
+        from.Require(isTransaction || commands.Length == 1);
+        for (var index = 0; index < commands.Length && !from.HasFailed; index++)
+        {
+            var words = new ReadOnlyMemory<byte>[from.Count(bytesEach: 1)];
+            for (var word = 0; word < words.Length; word++)
+            {
+                words[word] = ReadBytes(ref from);
+            }
+
+            from.Require(words.Length > 0 && StoreCommands.Find(words[0].Span)?.Takes(words.Length) == true);
+            commands[index] = new WordList(words);
+        }
+
+        var watched = new (Key, long)[from.Count(bytesEach: 11)];
+        for (var index = 0; index < watched.Length; index++)
+        {
+            watched[index] = (from.Key(), (long)from.U64());
+        }
+
+        var foreign = new (Key, Reply)[from.Count(bytesEach: 4)];
+        for (var index = 0; index < foreign.Length; index++)
+        {
+            foreign[index] = (from.Key(), ReadReply(ref from, depth: 0));
+        }
+
+        return new Job(commands)
+        {
+            IsTransaction = isTransaction,
+            IsStrict = isStrict,
+            User = user,
+            Watched = watched,
+            Foreign = foreign,
+        };
+    }
+
+    private static IReadOnlyList<Reply>? ItemsOf(Reply reply) =>
+        reply switch
+        {
+            Reply.Array(var items) => items,
+            Reply.Set(var items) => items,
+            Reply.Map(var items) => items,
+            Reply.Pairs(var items) => items,
+            Reply.Either(var second, var third) => [second, third],
+            Reply.Stale(var answer) => [answer],
+            Reply.Needs(var keys) => [.. keys.Select(static key => new Reply.Bulk(key.Memory))],
+            _ => null,
+        };
+
+    private static Tag TagOf(Reply reply) =>
+        reply switch
+        {
+            Reply.Bulk => Tag.Bulk,
+            Reply.Integer => Tag.Integer,
+            Reply.Null => Tag.Null,
+            Reply.NullArray => Tag.NullArray,
+            Reply.Double => Tag.Double,
+            Reply.Boolean => Tag.Boolean,
+            Reply.Simple => Tag.Simple,
+            Reply.Error => Tag.Error,
+            Reply.Verbatim => Tag.Verbatim,
+            Reply.Array => Tag.Array,
+            Reply.Set => Tag.Set,
+            Reply.Map => Tag.Map,
+            Reply.Pairs => Tag.Pairs,
+            Reply.Either => Tag.Either,
+            Reply.Needs => Tag.Needs,
+            Reply.Stale => Tag.Stale,
+            _ => throw new InvalidOperationException($"No job is answered by a {reply.GetType()}."),
+        };
+
+    private static void Write(ByteWriter to, Reply reply)
+    {
+        to.U8((byte)TagOf(reply));
+        switch (reply)
+        {
+            case Reply.Bulk(var bytes):
+                Write(to, bytes.Span);
+                break;
+            case Reply.Integer(var number):
+                to.U64((ulong)number);
+                break;
+            case Reply.Double(var number):
+                to.U64(BitConverter.DoubleToUInt64Bits(number));
+                break;
+            case Reply.Boolean(var isTrue):
+                to.Bool(isTrue);
+                break;
+            case Reply.Simple or Reply.Error or Reply.Verbatim:
+                Write(
+                    to,
+                    Encoding.UTF8.GetBytes((reply as Reply.Simple)?.Text ?? (reply as Reply.Error)?.Text ?? ((Reply.Verbatim)reply).Text)
+                );
+                break;
+            case var _ when ItemsOf(reply) is { } items:
+                to.Count(items.Count);
+                foreach (var item in items)
+                {
+                    Write(to, item);
+                }
+
+                break;
+            default:
+                break; // a null
+        }
+    }
+
+    private static void Write(ByteWriter to, ReadOnlySpan<byte> bytes)
+    {
+        to.Count(bytes.Length);
+        to.Bytes(bytes);
+    }
+
+    private static ReadOnlyMemory<byte> ReadBytes(ref ByteReader from) => from.Memory(from.Count(bytesEach: 1));
+
+    private static Reply[] ReadReplies(ref ByteReader from, int depth)
+    {
+        from.Require(depth < DepthMax);
+        var replies = new List<Reply>(); // not by the count: each level of a nested array could claim all bytes that are left
+        for (var left = from.Count(bytesEach: 1); left > 0 && !from.HasFailed; left--)
+        {
+            replies.Add(ReadReply(ref from, depth + 1));
+        }
+
+        return [.. replies];
+    }
+
+    private static Reply ReadReply(ref ByteReader from, int depth) =>
+        (Tag)from.U8((int)Tag.Stale) switch
+        {
+            Tag.Null => Reply.Null.Instance,
+            Tag.NullArray => Reply.NullArray.Instance,
+            Tag.Integer => new Reply.Integer((long)from.U64()),
+            Tag.Double => new Reply.Double(BitConverter.UInt64BitsToDouble(from.U64())),
+            Tag.Boolean => new Reply.Boolean(from.Bool()),
+            Tag.Bulk => new Reply.Bulk(ReadBytes(ref from)),
+            Tag.Simple => new Reply.Simple(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            Tag.Error => new Reply.Error(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
+        };
+
+    private static Reply? Joined(Tag tag, Reply[] items) =>
+        tag switch
+        {
+            Tag.Array => new Reply.Array(items),
+            Tag.Set => new Reply.Set(items),
+            Tag.Map when items.Length % 2 == 0 => new Reply.Map(items),
+            Tag.Pairs when items.Length % 2 == 0 => new Reply.Pairs(items),
+            Tag.Either when items is [var second, var third] => new Reply.Either(second, third),
+            Tag.Stale when items is [var answer] => new Reply.Stale(answer),
+            Tag.Needs when items.Length > 0 && items.All(static item => item is Reply.Bulk { Bytes.Length: > 0 and <= Key.BytesMax }) =>
+                new Reply.Needs([.. items.Select(static item => Key.From(((Reply.Bulk)item).Bytes))]),
+            _ => null,
+        };
+
+    private static Reply.Null Fail(ref ByteReader from)
+    {
+        from.Require(false);
+        return Reply.Null.Instance;
+    }
+}
