@@ -44,14 +44,20 @@ public sealed class ScanCursorTests : SingleNodeTests
         Assert.All(pages[..^1], static page => Assert.InRange(page.Next, LeastLong, (ulong)long.MaxValue));
 
         ulong PositionOf(string name) =>
-            scan == "SCAN" ? new ScanCursor(LeastLong).Of(Slot.Of((Key)name), StoreOrder.HashOf((Key)name)).Number : new Element(((Key)name).Span, default).Cursor;
+            scan == "SCAN"
+                ? new ScanCursor(LeastLong).Of(Slot.Of((Key)name), StoreOrder.HashOf((Key)name)).Number
+                : new Element(((Key)name).Span, default).Cursor;
     }
 
     [Theory]
     [MemberData(nameof(Scans))]
     public async Task Names_that_share_a_cursor_are_on_one_page(string write, string each, string scan)
     {
-        var twins = Twins(name => scan == "SCAN" ? default(ScanCursor).Of(name) : default(ScanCursor).Of(new Element(name.Span, default)));
+        var twins = Twins(name =>
+            scan == "SCAN"
+                ? default(ScanCursor).Of(Slot.Of(name), StoreOrder.HashOf(name))
+                : default(ScanCursor).Of(new Element(name.Span, default))
+        );
         await using var client = await FilledAsync(write, each, [.. Names, .. twins]);
         var pages = await PagesAsync(client, scan, from: 0, count: 1);
         Assert.Equal(Names.Concat(twins).Order(), pages.SelectMany(static page => page.Names).Order());
