@@ -38,8 +38,8 @@ internal sealed class Collection(KeyType type)
     /// <summary>The elements in the order of a scan, which has nothing to do with their content.</summary>
     public ElementOrder ByCursor => OrderOf(Element.ByCursor);
 
-    /// <summary>The action that is told of each <see cref="Put"/> and <see cref="Remove"/> before it happens, and may throw.</summary>
-    public Action<Collection, Element?, Element?>? Changing { get; set; }
+    /// <summary>The key under which commands use the collection; null if none do. Its keyspace is told of changes, and may refuse them.</summary>
+    public OpenKey? OpenAs { get; set; }
 
     /// <summary>Returns the element with a name; null if there is none.</summary>
     public Element? Find(ReadOnlySpan<byte> name) =>
@@ -52,7 +52,7 @@ internal sealed class Collection(KeyType type)
     public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default)
     {
         var (before, after) = (Find(name), new Element(name, value));
-        Changing?.Invoke(this, before, after);
+        OpenAs?.Keyspace.BeforeChange(OpenAs, this, before, after);
         Replace(before, after);
         return before is null;
     }
@@ -65,7 +65,7 @@ internal sealed class Collection(KeyType type)
             return false;
         }
 
-        Changing?.Invoke(this, before, null);
+        OpenAs?.Keyspace.BeforeChange(OpenAs, this, before, null);
         Replace(before, null);
         return true;
     }
@@ -103,6 +103,7 @@ internal sealed class Collection(KeyType type)
             }
         }
 
+        OpenAs?.Keyspace.BeforeSorting(OpenAs, this, comparer);
         _orders = [.. _orders, new ElementOrder(comparer, _elements)];
         return _orders[^1];
     }

@@ -11,11 +11,11 @@ internal static class KeyCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            WritesAnywhere("del", -2, DeleteAsync) with
+            WritesPlainly("del", -2, DeleteAsync) with
             {
                 KeyLast = -1,
             },
-            WritesAnywhere("unlink", -2, DeleteAsync) with
+            WritesPlainly("unlink", -2, DeleteAsync) with
             {
                 KeyLast = -1,
             },
@@ -32,11 +32,14 @@ internal static class KeyCommands
             ReadsAnywhere("pttl", 2, (keys, request) => LeftAsync(keys, request, left => left)),
             ReadsAnywhere("expiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => (moment + 500) / 1000)),
             ReadsAnywhere("pexpiretime", 2, (keys, request) => ExpiryAsync(keys, request, moment => moment)),
-            WritesAnywhere("expire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: true, isFromNow: true)),
-            WritesAnywhere("pexpire", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: false, isFromNow: true)),
-            WritesAnywhere("expireat", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: true, isFromNow: false)),
-            WritesAnywhere("pexpireat", -3, (keys, request) => ExpireAsync(keys, request, isSeconds: false, isFromNow: false)),
-            WritesAnywhere("persist", 2, PersistAsync),
+            Expires("expire", isSeconds: true, isFromNow: true),
+            Expires("pexpire", isSeconds: false, isFromNow: true),
+            Expires("expireat", isSeconds: true, isFromNow: false),
+            Expires("pexpireat", isSeconds: false, isFromNow: false),
+            WritesAnywhere("persist", 2, PersistAsync) with
+            {
+                IsStep = static _ => false,
+            },
             WritesAnywhere("rename", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: false)) with
             {
                 KeyLast = 2,
@@ -50,6 +53,13 @@ internal static class KeyCommands
                 KeyLast = 2,
             },
         ];
+
+    // Without a condition, the expiry of a collection merges. That of a string turns out to be atomic when the command runs.
+    private static StoreCommand Expires(string name, bool isSeconds, bool isFromNow) =>
+        WritesAnywhere(name, -3, (keys, request) => ExpireAsync(keys, request, isSeconds, isFromNow)) with
+        {
+            IsStep = static request => request.Count > 3,
+        };
 
     private static async ValueTask<Reply> DeleteAsync(IKeys keys, Words request)
     {

@@ -10,10 +10,18 @@ namespace Toystore.Commands;
 /// </content>
 internal sealed partial class Keyspace
 {
-    /// <summary>The largest number of keys that one run guesses.</summary>
-    public const int GuessesMax = 1000;
+    /// <summary>The number of keys that any run may guess.</summary>
+    public const int GuessesMin = 1000;
+
+    private const int GuessesOfKnown = 8; // a job queue has about so many keys for each job
 
     private List<Key>? _guessed; // null outside of Guessing
+
+    /// <summary>
+    /// The number of keys that the present run may guess. It grows with the open keys and their elements, which is where scripts find more
+    /// keys. So all runs together cost a few times as much as the last one, and a wrong guess that makes a loop endless costs little.
+    /// </summary>
+    public int GuessesMax { get; private set; }
 
     /// <summary>True if the present run rests on a guess, and will be undone.</summary>
     public bool HasGuessed => _guessed is { Count: > 0 };
@@ -73,6 +81,12 @@ internal sealed partial class Keyspace
     // to that.
     private void Guess(Key[] missing)
     {
+        if (_guessed is [])
+        {
+            var known = _open.Values.Sum(static key => 1L + (key.Content.Collection?.Count ?? 0));
+            GuessesMax = (int)Math.Min(Math.Max(GuessesMin, GuessesOfKnown * known), KeysMax);
+        }
+
         var slot = Slot.Of(_guessed is [var first, ..] ? first : missing[0]);
         if (
             _guessed is null

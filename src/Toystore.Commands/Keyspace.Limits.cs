@@ -4,7 +4,9 @@ namespace Toystore.Commands;
 internal sealed partial class Keyspace
 {
     private const int BytesOfStep = 64;
-    private const int StepsBetweenChecks = 1 << 16;
+    private const int StepsBetweenChecks = 1 << 16; // about a millisecond
+    private const int BriefScriptStepsMax = 200_000; // about a millisecond
+    private const int SortedAtOnceMax = 10_000;
 
     // Commands that begin late, because their keys had to be read from the disk, get this long even after their deadline.
     private static readonly TimeSpan TimeInAnyCase = TimeSpan.FromMilliseconds(250);
@@ -15,6 +17,12 @@ internal sealed partial class Keyspace
 
     private long? _firstCommandAt;
     private long _steps;
+
+    /// <summary>True if the running job ends with <see cref="LongJobException"/> after about a millisecond of work.</summary>
+    public bool IsBrief { get; private set; }
+
+    /// <summary>The steps that the scripts of a brief job may still take.</summary>
+    public long BriefScriptSteps { get; set; }
 
     /// <summary>The limit of the reply that the running command builds.</summary>
     public ReplyLimit ReplyLimit => field ??= new(limits.ReplyBytesMax);
@@ -30,7 +38,23 @@ internal sealed partial class Keyspace
         {
             _steps = 0;
             CheckTime();
+            if (IsBrief)
+            {
+                throw new LongJobException();
+            }
         }
+    }
+
+    /// <summary>Counts the work of sorting a collection, before it is done.</summary>
+    /// <exception cref="OrderNeededException">The collection is large and stored, and the job has a deadline that sorting might miss.</exception>
+    public void BeforeSorting(OpenKey key, Collection collection, IComparer<Element> order)
+    {
+        if (collection.Count > SortedAtOnceMax && Until is not null && collection == key.Found.Collection && !key.IsForeign)
+        {
+            throw new OrderNeededException(key, order);
+        }
+
+        Spend(looks: collection.Count);
     }
 
     /// <summary>Enumerates elements, and counts the work of so many looks at the name of each.</summary>

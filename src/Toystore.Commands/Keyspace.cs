@@ -12,6 +12,9 @@ namespace Toystore.Commands;
 /// <param name="limits">The bounds of values and collections.</param>
 internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, KeyspaceLimits limits)
 {
+    /// <summary>The largest number of keys that one job may use.</summary>
+    public const int KeysMax = 1_000_000;
+
     private const int RefusalsMax = 16;
 
     private readonly Dictionary<Key, OpenKey> _open = [];
@@ -26,7 +29,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>The source of chance.</summary>
     public NodeRandom Random => random;
 
-    /// <summary>The source of the chance that shows in replies (see <see cref="RestartDraws"/>).</summary>
+    /// <summary>The source of the chance that shows in replies (see <see cref="BeginJob"/>).</summary>
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
 
     /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
@@ -67,7 +70,8 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public void Open(OpenKey key)
     {
         _open[key.Key] = key;
-        Follow(key, key.Content.Collection);
+        key.Keyspace = this;
+        key.Content.Collection?.OpenAs = key;
     }
 
     /// <summary>Lets go of the collections, which outlive the keyspace and must not keep it in memory.</summary>
@@ -75,16 +79,17 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     {
         foreach (var key in _open.Values)
         {
-            key.Found.Collection?.Changing = null;
-            key.Content.Collection?.Changing = null;
+            key.Found.Collection?.OpenAs = null;
+            key.Content.Collection?.OpenAs = null;
         }
     }
 
-    /// <summary>
-    /// Begins <see cref="Draws"/> anew. A script that is run again for its keys gets the same seed, or one that makes keys of what it draws
-    /// would never have them all.
-    /// </summary>
-    public void RestartDraws(ulong seed) => (_seed, _draws) = (seed, null);
+    /// <summary>Prepares for a run of a job.</summary>
+    /// <param name="seed">The seed of <see cref="Draws"/>. A script that is run again for its keys gets the same one: otherwise one that
+    /// makes keys of what it draws would never have them all.</param>
+    /// <param name="isBrief">See <see cref="IsBrief"/>.</param>
+    public void BeginJob(ulong seed, bool isBrief = false) =>
+        (_seed, _draws, HasStepped, IsBrief, BriefScriptSteps) = (seed, null, false, isBrief, BriefScriptStepsMax);
 
     /// <summary>Takes a key back that no command has changed.</summary>
     public void Close(Key key) => _open.Remove(key);
@@ -99,7 +104,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         {
             CheckTime();
             ReplyLimit.Reset();
-            return StoreCommands.Find(request.Word(0)) switch
+            return request.Command switch
             {
                 null => Errors.Unknown(request),
                 var command when !command.Takes(request.Count) => Errors.Arity(command.Name),
@@ -252,7 +257,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
         var collection = new Collection(type);
         Set(key, new KeyContent(null, collection));
-        Follow(this[key], collection);
+        collection.OpenAs = this[key];
         return collection;
     }
 
@@ -279,6 +284,26 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public void Publish(bool isSharded, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message) =>
         _journal.Add(new Change.Message(isSharded, channel, message));
 
+    /// <summary>Journals the change of an element, before it happens.</summary>
+    /// <exception cref="CommandException">The element or the collection would be too large.</exception>
+    public void BeforeChange(OpenKey key, Collection collection, Element? before, Element? after)
+    {
+        if (after?.Length > ValueBytesMax)
+        {
+            throw new CommandException(Errors.TooLong);
+        }
+
+        if (after?.Length > (before?.Length ?? -1) && collection.Memory + after.Length > limits.CollectionBytesMax)
+        {
+            throw new CommandException(
+                $"OOM A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
+            );
+        }
+
+        Note(key, new Change.OfElement(key, collection, before, after));
+        AddedBytes += after is null ? 0 : Collection.BytesOfElement + after.Length;
+    }
+
     private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
 
     private void Set(Key key, KeyContent content)
@@ -296,25 +321,6 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         AddedBytes += Math.Max(0, BytesOf(content) - BytesOf(open.Content));
         open.Content = content.ExpiresAt <= now ? default : content;
     }
-
-    private void Follow(OpenKey key, Collection? collection) =>
-        collection?.Changing = (changed, before, after) =>
-        {
-            if (after?.Length > ValueBytesMax)
-            {
-                throw new CommandException(Errors.TooLong);
-            }
-
-            if (after?.Length > (before?.Length ?? -1) && changed.Memory + after.Length > limits.CollectionBytesMax)
-            {
-                throw new CommandException(
-                    $"OOM A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
-                );
-            }
-
-            Note(key, new Change.OfElement(key, changed, before, after));
-            AddedBytes += after is null ? 0 : Collection.BytesOfElement + after.Length;
-        };
 
     private void Note(OpenKey key, Change change)
     {

@@ -31,6 +31,9 @@ internal class OpenKey(Key key, KeyContent found)
     /// <summary>True for a copy of a key in another slot, which cannot be written.</summary>
     public bool IsForeign { get; init; }
 
+    /// <summary>The keyspace in which the key is open.</summary>
+    public Keyspace Keyspace { get; set; } = null!;
+
     /// <summary>The number of changes that commands have made, and that are not undone.</summary>
     public int Changes { get; set; }
 }
@@ -49,11 +52,4 @@ internal readonly record struct KeyContent(Value? String, Collection? Collection
 
     /// <summary>The expiry of the content; null for never.</summary>
     public DateTimeOffset? ExpiresAt => String is { } value ? value.ExpiresAt : CollectionExpiresAt;
-}
-
-/// <summary>The end of a run that has met keys which are not open. It is undone, and run again when they are.</summary>
-internal sealed class KeysNeededException(IReadOnlyList<Key> keys) : Exception("A command needs keys that are not open.")
-{
-    /// <summary>The keys to open.</summary>
-    public IReadOnlyList<Key> Keys => keys;
 }

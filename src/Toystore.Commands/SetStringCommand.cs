@@ -12,6 +12,9 @@ internal static class SetStringCommand
 {
     private const int AttemptsMax = 5;
 
+    /// <summary>True if a request has no options but an expiry, so that it does not depend on the current value.</summary>
+    public static bool IsPlain(Words request) => request.Count == 3 || (request.Count == 5 && Expiry.IsWord(request, 3));
+
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public static async ValueTask<Reply> RunAsync(IKeys keys, Words request)
     {

@@ -103,9 +103,9 @@ internal static class SortCommand
         {
             return [.. ordered.Skip(query.Offset).Take(query.Count)];
         }
-        catch (InvalidOperationException wrapped) when (wrapped.InnerException is CommandException end)
+        catch (InvalidOperationException wrapped) when (wrapped.InnerException is CommandException or LongJobException)
         {
-            throw new CommandException(end.Reply); // .NET's sort wraps what a comparison throws
+            throw wrapped.InnerException; // .NET's sort wraps what a comparison throws
         }
     }
 

@@ -21,6 +21,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, bool> IsStep { get; init; } = static _ => false;
 
+    /// <summary>The function that says whether a request is a plain write, which any owner takes without the leader.</summary>
+    public Func<Words, bool> IsPlain { get; init; } = static _ => false;
+
     /// <summary>
     /// The index of the first key among the words of a request; 0 if <see cref="FindKeys"/> has to look, or there is none.
     /// </summary>
@@ -92,20 +95,20 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public static StoreCommand ReadsAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         new(name, arity, (keys, request) => Whole(run(keys, request))) { RunAnywhereAsync = run };
 
-    /// <summary>
-    /// Returns a command that writes, with an action for any <see cref="IKeys"/>. It is a step unless it only sets or deletes.
-    /// </summary>
+    /// <summary>Returns a command that is a step, with an action for any <see cref="IKeys"/>.</summary>
     public static StoreCommand WritesAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         ReadsAnywhere(name, arity, run) with
         {
             IsWrite = true,
-            IsStep = name switch
-            {
-                "setex" or "psetex" or "mset" or "del" or "unlink" or "persist" => static _ => false,
-                "expire" or "pexpire" or "expireat" or "pexpireat" => static request => request.Count > 3,
-                "set" => static request => request.Count != 3 && !(request.Count == 5 && Expiry.IsWord(request, 3)),
-                _ => static _ => true,
-            },
+            IsStep = static _ => true,
+        };
+
+    /// <summary>Returns a command that sets or deletes keys whatever they hold, with an action for any <see cref="IKeys"/>.</summary>
+    public static StoreCommand WritesPlainly(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
+        ReadsAnywhere(name, arity, run) with
+        {
+            IsWrite = true,
+            IsPlain = static _ => true,
         };
 
     /// <summary>True if a request for this command may have this number of words.</summary>

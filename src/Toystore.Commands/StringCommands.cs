@@ -21,10 +21,14 @@ internal static class StringCommands
             {
                 KeyLast = -1,
             },
-            WritesAnywhere("set", -3, SetStringCommand.RunAsync),
+            WritesAnywhere("set", -3, SetStringCommand.RunAsync) with
+            {
+                IsPlain = SetStringCommand.IsPlain,
+                IsStep = static request => !SetStringCommand.IsPlain(request),
+            },
             WritesAnywhere("setnx", 3, SetIfAbsentAsync),
-            WritesAnywhere("setex", 4, SetExpiringAsync),
-            WritesAnywhere("psetex", 4, SetExpiringAsync),
+            WritesPlainly("setex", 4, SetExpiringAsync),
+            WritesPlainly("psetex", 4, SetExpiringAsync),
             WritesAnywhere("getset", 3, SwapAsync),
             WritesAnywhere("getdel", 2, TakeAsync),
             WritesAnywhere("getex", -2, GetAndExpireAsync),
@@ -33,7 +37,7 @@ internal static class StringCommands
             {
                 PadsTo = static request => request.TryInteger(2, out var offset) ? offset : 0,
             },
-            WritesAnywhere("mset", -3, SetManyAsync) with
+            WritesPlainly("mset", -3, SetManyAsync) with
             {
                 KeyLast = -1,
                 KeyStep = 2,

@@ -13,6 +13,9 @@ internal abstract class Words
     /// <summary>True if room for a large reply is reserved.</summary>
     public bool HasReplyRoom { get; set; }
 
+    /// <summary>The command that the words ask for; null if there is none.</summary>
+    public virtual StoreCommand? Command => StoreCommands.Find(Word(0));
+
     /// <summary>The word at an index: 0 for the command's name, 1 and more for the arguments.</summary>
     public abstract ReadOnlyMemory<byte> this[int index] { get; }
 
@@ -26,7 +29,7 @@ internal abstract class Words
     public virtual ReadOnlyMemory<byte> Take(int index) => this[index];
 
     /// <summary>Returns the same words in memory that stays valid after the request is gone.</summary>
-    public WordList Kept()
+    public virtual WordList Kept()
     {
         if (this is WordList kept)
         {
@@ -64,6 +67,9 @@ internal sealed class WordList : Words
 
     /// <summary>The words, in their order.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> All => _words;
+
+    /// <inheritdoc/>
+    public override StoreCommand? Command => field ??= base.Command;
 
     /// <inheritdoc/>
     public override ReadOnlyMemory<byte> this[int index] => _words[index];

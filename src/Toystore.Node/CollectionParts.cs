@@ -4,6 +4,7 @@ using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
@@ -16,22 +17,25 @@ internal sealed class CollectionParts
         Cache = new CollectionCache(seams.CollectionCacheBytes);
         Local = new LocalElements(seams.Store, copies.Replica);
         Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
-        var rounds = new RoundParts(
+        var leader = new LeaderParts(
+            parts,
+            coordinator,
             new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local, Cache), Tidier),
-            new Committer(parts, coordinator, Cache),
             Cache,
-            coordinator.Locks,
+            Tidier,
             copies.Floors,
             new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryShares.OfProcess.Collections),
-            basis.Random,
-            seams.Time
+            new LongWork(seams.RunAside, seams.ThreadsAside, basis.Wheel)
         )
         {
+            OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
+            Publish = message =>
+                _ = publisher
+                    .PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text)
+                    .AsTask(),
         };
-        Runner = new JobRunner(parts, coordinator, rounds, Tidier.Note, message =>
-            _ = publisher.PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text).AsTask()
-        );
+        requests.Router.Leader = Runner = new JobRunner(leader);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Runner));
         (Action<Key> ofElement, Action<Key> ofHead) = (Cache.NoteArrival, Tidier.Note);
         copies.Replica.CollectionChanged = key => (ElementKeys.Has(key.Span) ? ofElement : ofHead)(key);

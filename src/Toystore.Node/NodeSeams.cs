@@ -71,6 +71,20 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
     public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
 
+    /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
+    public long OpenBytesMax { get; init; } = 2 * MemoryShares.OfProcess.Collections;
+
+    /// <summary>Runs a long computation on a thread that serves no sockets. By default it runs at once, for nodes that share a thread.</summary>
+    public Func<Action, Task> RunAside { get; init; } =
+        static action =>
+        {
+            action();
+            return Task.CompletedTask;
+        };
+
+    /// <summary>The number of long computations that run at a time.</summary>
+    public int ThreadsAside { get; init; } = 2;
+
     /// <summary>The time for which a node adds to one share of a counter that merges; a minute by default.</summary>
     public TimeSpan ShareTime { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -325,8 +325,12 @@ internal sealed partial class PeerService(
             store.Container,
             ArrivalOf(store, snapshot.Topology.SinceOf(slot))
         ));
-        var local = (await copies.Replica.MergeTogetherAsync(keys, arrived, first.Durability))[0];
-        return ReplyTo(first, local, await local.Stored);
+        var local = await copies.Replica.MergeTogetherAsync(
+            Array.ConvertAll(keys, key => new StoreKey(StoreArea.Data, slot, key)),
+            arrived,
+            first.Durability
+        );
+        return ReplyTo(first, local.Each[0], await local.FinishAsync());
     }
 
     // An owner keeps no hint for another owner: the write would be on fewer machines than it counts for.
@@ -454,9 +458,13 @@ internal sealed partial class PeerService(
         CancellationToken cancellationToken
     ) => new PeerReply.Read(await requests.Coordinator.ReadAsync(snapshot, read.Key, read.Options, deadline, cancellationToken));
 
-    private async ValueTask<PeerReply> CoordinateAsync(ClusterSnapshot snapshot, PeerRequest.CoordinateWrite write, Deadline deadline) =>
-        !requests.Coordinator.CanStore(write.Value) ? new PeerReply.Written(requests.Coordinator.Unwritable())
-        : await requests.Coordinator.CoordinateWriteAsync(snapshot, write.Key, write.Value, write.Options, deadline) is { } outcome
-            ? new PeerReply.Written(outcome)
-        : new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch);
+    private async ValueTask<PeerReply> CoordinateAsync(ClusterSnapshot snapshot, PeerRequest.CoordinateWrite write, Deadline deadline)
+    {
+        var (key, value, options) = write;
+        var outcome =
+            !requests.Coordinator.CanStore(value) ? requests.Coordinator.Unwritable()
+            : options.DependsOnValue ? await collections.Runner.WriteAsync(snapshot, key, value, options, deadline)
+            : await requests.Coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline);
+        return outcome is null ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch) : new PeerReply.Written(outcome);
+    }
 }

@@ -256,6 +256,8 @@ public sealed partial class ToystoreNode
             new NodeSeams(store, network, _time, seed, _logger)
             {
                 Meter = meter,
+                RunAside = OwnThread.RunAsync,
+                ThreadsAside = Math.Max(2, Environment.ProcessorCount / 2),
                 Events = _events,
                 Listeners = Listeners,
                 Departed = () => Departed?.Invoke(),

@@ -44,8 +44,19 @@ internal static class EvalCommands
     private static Reply Evaluate(Keyspace keys, Words request, bool mayWrite)
     {
         var (keyCount, script) = (KeyCountOf(request), Script.Of(request[1]));
-        return !mayWrite && script.DeclaresWrites == true
-            ? new Reply.Error("ERR Can not execute a script with write flag using *_ro command.")
-            : new ScriptRun(keys, new Budget(StepsMax, BytesMax), script.DeclaresWrites ?? mayWrite).Run(script, request, keyCount);
+        if (!mayWrite && script.DeclaresWrites == true)
+        {
+            return new Reply.Error("ERR Can not execute a script with write flag using *_ro command.");
+        }
+
+        var budget = new Budget(keys.IsBrief ? keys.BriefScriptSteps : StepsMax, BytesMax) { IsBrief = keys.IsBrief };
+        try
+        {
+            return new ScriptRun(keys, budget, script.DeclaresWrites ?? mayWrite).Run(script, request, keyCount);
+        }
+        finally
+        {
+            keys.BriefScriptSteps = budget.Steps;
+        }
     }
 }

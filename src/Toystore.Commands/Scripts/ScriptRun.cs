@@ -18,7 +18,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     private const int ChangeBytes = 256;
     private const int BytesCopiedInStep = 16;
     private const int NameBytesMax = 32; // more than any command has
-    private const long StepsAfterGuess = 10_000_000; // a wrong guess may make a loop endless
+    private const long StepsOfGuess = 10_000; // a wrong guess may make a loop endless
 
     private static readonly Reply NotHere = new Reply.Error(
         "ERR Unknown Redis command called from script: scripts of Toystore do not have it; docs/scripts.md says which they have"
@@ -142,7 +142,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         var mark = keys.Journal.Count;
         Budget.Spend(StepsOf(command, request));
         var reply = keys.Run(request);
-        Budget.Limit(keys.HasGuessed ? StepsAfterGuess : long.MaxValue);
+        Budget.Limit(keys.HasGuessed ? StepsOfGuess * keys.GuessesMax : long.MaxValue);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
         if (keys.Journal.Count == mark + 1 && keys.Journal[mark] is Change.OfKey(var key, var before) && keys.JoinLast(_changesBefore))
         {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Access;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Access;
 

@@ -15,14 +15,15 @@ namespace Toystore.Node.Collections;
 /// <param name="since">The number of the topology in which the slot last changed. Records may have been dropped under a later one.</param>
 internal sealed class CachedCollection(Key key, ulong[] generations, Collection collection, ulong since)
 {
-    private const int ArrivalsMax = 4096; // reading more records one by one takes longer than a request waits
+    private const int ArrivalsMin = 4096;
+    private const int ElementsOfArrival = 8; // a load reads about so many elements in the time of one quorum read
     private const int BytesOfEntry = 700;
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
 
     /// <summary>The key of the collection.</summary>
-    public Key Key => key;
+    public Key Key { get; } = Key.From(key.Span.ToArray()); // the bytes of a request may be part of a large frame
 
     /// <summary>The generations whose elements it has.</summary>
     public ulong[] Generations => generations;
@@ -34,7 +35,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     public ElementRecords Records { get; } = new(key);
 
     /// <summary>An estimate of the memory that all of it takes, in bytes.</summary>
-    public long Memory => BytesOfEntry + (2 * key.Length) + collection.Memory;
+    public long Memory => BytesOfEntry + (2 * Key.Length) + collection.Memory;
 
     /// <summary>The sum of the stamps of the stored elements.</summary>
     public ulong Digest { get; private set; }
@@ -50,11 +51,18 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 
-    /// <summary>The last work of bringing the elements up to date. It may take longer than the round that began it.</summary>
+    /// <summary>The last work of bringing the elements up to date, or of sorting them. It may take longer than the round that began it.</summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
-    /// <summary>The number of loads that have begun. Any thread may read it.</summary>
+    /// <summary>The number of loads that have begun, and of commits that have failed. Any thread may read it.</summary>
     public int Loads
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>The place in the cache, which alone sets it; null once evicted. Any thread may read it.</summary>
+    public LinkedListNode<CollectionCache.Entry>? Entry
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
@@ -68,12 +76,12 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         since == slotSince && head.Type == collection.Type && head.Generations.AsSpan().SequenceEqual(generations);
 
     /// <summary>
-    /// Notes that the record of an element was written by somebody else. Returns false if there are too many to read them.
+    /// Notes that the record of an element was written by somebody else. Returns false if a new load would be cheaper than reading them.
     /// </summary>
     public bool NoteArrival(Key record)
     {
         ImmutableInterlocked.Update(ref _arrivals, static (arrivals, added) => arrivals.Add(added), record);
-        return _arrivals.Count <= ArrivalsMax || !Loading.IsCompleted;
+        return _arrivals.Count <= Math.Max(ArrivalsMin, collection.Count / ElementsOfArrival) || !Loading.IsCompleted;
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>

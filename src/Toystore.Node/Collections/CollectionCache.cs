@@ -35,7 +35,7 @@ internal sealed class CollectionCache(long bytesMax)
         lock (_lock)
         {
             Forget(cached.Key);
-            _byKey[cached.Key] = _byUse.AddLast(new Entry(cached, 0));
+            _byKey[cached.Key] = cached.Entry = _byUse.AddLast(new Entry(cached, 0));
         }
 
         NoteUse(cached);
@@ -46,7 +46,7 @@ internal sealed class CollectionCache(long bytesMax)
     {
         lock (_lock)
         {
-            if (_byKey.GetValueOrDefault(cached.Key) is not { } used || used.Value.Cached != cached)
+            if (cached.Entry is not { } used)
             {
                 return;
             }
@@ -129,9 +129,11 @@ internal sealed class CollectionCache(long bytesMax)
         if (_byKey.Remove(key, out var node))
         {
             _byUse.Remove(node);
+            node.Value.Cached.Entry = null;
             _bytes -= node.Value.Bytes;
         }
     }
 
-    private readonly record struct Entry(CachedCollection Cached, long Bytes);
+    /// <summary>A collection, with the memory that was last counted for it.</summary>
+    internal readonly record struct Entry(CachedCollection Cached, long Bytes);
 }

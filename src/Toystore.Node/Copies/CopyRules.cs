@@ -92,7 +92,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     private bool TryReplace(ref PlainContainer held, WriteDetails write)
     {
         RequireIn(held.View, write.Seen);
-        return (write.ReplacesAll || !held.HasVersion || write.Seen.Covers(held.Dot)) && held.TryCover(write.Seen);
+        return (write.Covers != Coverage.Seen || !held.HasVersion || write.Seen.Covers(held.Dot)) && held.TryCover(write.Seen);
     }
 
     private static LocalWrite Refused(CopyRefusal refusal) =>
@@ -152,27 +152,27 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             write.RequestId is { } request
             && Presentation.WrittenBy(request, current) is { } same
             && same.Dot.Time > write.Above
-            && (!write.IsLastWrite || (same == current.LastWrite && same.Dot.CompareTo(write.Last) >= 0))
+            && (write.Covers != Coverage.All || (same == current.LastWrite && same.Dot.CompareTo(write.Last) >= 0))
         )
         {
             return LocalWrite.Kept(current, same.Dot) with { Seen = write.Seen };
         }
 
-        if (write.MadeOf is { } read && HasNewer(current, read, write.Replaces))
+        if (write.Covers == Coverage.Read && HasNewer(current, write.Seen, write.Replaces))
         {
             return LocalWrite.Refused(CopyRefusal.Changed);
         }
 
         if (
             write.Replaces != default
-            && (!((VersionView)current).Holds(write.Replaces) || (!write.IsLastWrite && CoversOthers(current, write)))
+            && (!((VersionView)current).Holds(write.Replaces) || (write.Covers != Coverage.All && CoversOthers(current, write)))
         )
         {
             return LocalWrite.Refused(CopyRefusal.Superseded);
         }
 
         var seen =
-            write.IsLastWrite || write.CoversHeld ? write.Seen.Join(current.Context)
+            write.Covers is Coverage.Held or Coverage.All ? write.Seen.Join(current.Context)
             : write.Replaces == default ? write.Seen
             : write.Seen.With(write.Replaces);
         if (write.Last != default && !seen.Covers(write.Last))

@@ -1,5 +1,8 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Storage;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Copies;
 
@@ -7,25 +10,26 @@ namespace Toystore.Node.Copies;
 internal abstract partial class CopyWriter<THeld, TTrace>
 {
     /// <summary>
-    /// Changes copies, each at most once, in one batch. Returns the result of each, or only the first refusal: then nothing was done.
-    /// <paramref name="follow"/>: returns the work that follows the write of a copy, given what follows any write.
+    /// Changes copies, each at most once, in one batch. <paramref name="isKnown"/>: says, once a copy can be read, whether its
+    /// writer has the change in memory already; null if it has none.
     /// </summary>
-    protected async ValueTask<LocalWrite[]> ChangeTogetherAsync<TChange>(
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    protected async ValueTask<LocalWrites> ChangeTogetherAsync<TChange>(
         StoreKey[] places,
         TChange[] changes,
         Durability durability,
-        Func<TTrace, TTrace> follow
+        Predicate<Key>? isKnown
     )
         where TChange : struct, ICopyChange
     {
         if (changes[0].IsNew && rules.Marks is { TakesNew: false })
         {
-            return [LocalWrite.Refused(CopyRefusal.NotHeard)];
+            return new([LocalWrite.Refused(CopyRefusal.NotHeard)]);
         }
 
         if (!await MayBeginAsync(durability))
         {
-            return [LocalWrite.Refused(CopyRefusal.NotWritable, StoreWrite.ReadOnly)];
+            return new([LocalWrite.Refused(CopyRefusal.NotWritable, StoreWrite.ReadOnly)]);
         }
 
         var parts = await EnterAllAsync(places);
@@ -50,17 +54,11 @@ internal abstract partial class CopyWriter<THeld, TTrace>
             }
         }
 
-        if (storing is { } begun)
-        {
-            var stored = new ValueTask<StoreWrite>(FinishAllAsync(parts, results, begun, follow));
-            for (var index = 0; index < results.Length; index++)
-            {
-                results[index] = results[index] with { Stored = stored };
-            }
-        }
-
-        return results;
+        return storing is { } begun ? new Begun(this, parts, results, begun, isKnown) : new LocalWrites(results);
     }
+
+    /// <summary>Returns the follow-up work of a write whose writer may have it in memory (see <see cref="ChangeTogetherAsync"/>).</summary>
+    protected virtual TTrace Knowing(in TTrace trace, Predicate<Key> isKnown) => trace;
 
     private async ValueTask<Part[]> EnterAllAsync(StoreKey[] places)
     {
@@ -163,27 +161,31 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return batch;
     }
 
-    private async Task<StoreWrite> FinishAllAsync(
+    private sealed class Begun(
+        CopyWriter<THeld, TTrace> writer,
         Part[] parts,
         LocalWrite[] results,
         ValueTask<StoreWrite> storing,
-        Func<TTrace, TTrace> follow
-    )
+        Predicate<Key>? isKnown
+    ) : LocalWrites(results)
     {
-        var written = await OutcomeOfAsync(storing);
-        var outcome = written;
-        for (var index = 0; index < parts.Length; index++)
+        public override async Task<StoreWrite> FinishAsync()
         {
-            if (
-                parts[index] is { Next: not null } part
-                && Finish(part.Turn, part.Number, written, results[index].Newest, follow(part.Trace)) != written
-            )
+            var written = storing.IsCompletedSuccessfully ? storing.Result : await OutcomeOfAsync(storing);
+            var outcome = written;
+            for (var index = 0; index < parts.Length; index++)
             {
-                outcome = StoreWrite.Failed;
+                ref var part = ref parts[index];
+                if (part.Next is not null)
+                {
+                    var trace = isKnown is null ? part.Trace : writer.Knowing(part.Trace, isKnown);
+                    outcome =
+                        writer.Finish(part.Turn, part.Number, written, Each[index].Newest, trace) == written ? outcome : StoreWrite.Failed;
+                }
             }
-        }
 
-        return outcome;
+            return outcome;
+        }
     }
 
     private struct Part(KeyTurns<THeld>.Turn turn, THeld? underway)

@@ -30,35 +30,39 @@ internal interface ICopyChange
     LocalWrite ApplyTo(CopyRules rules, StoreKey place, Container held);
 }
 
+/// <summary>The versions of a key that a write replaces.</summary>
+internal enum Coverage : byte
+{
+    /// <summary>Those that its writer has seen. Any others stay beside it.</summary>
+    Seen,
+
+    /// <summary>Those that its value was computed from. The write is refused if this owner holds any other.</summary>
+    Read,
+
+    /// <summary>Also all that this owner holds at the first try. Not at later ones: others may have read that try, and built on it.</summary>
+    Held,
+
+    /// <summary>All that this owner holds at any try, since the last write wins.</summary>
+    All,
+}
+
 /// <summary>A write of a client, as the owner that coordinates it applies it to its own copy.</summary>
 /// <param name="Value">The value to write; null to delete.</param>
 /// <param name="Seen">The versions that the client had seen.</param>
-/// <param name="IsLastWrite">True under last-write-wins: everything that this owner holds counts as seen.</param>
+/// <param name="Covers">The versions that the write replaces.</param>
 /// <param name="RequestId">The client's identifier of the write; null if there is none.</param>
 /// <param name="Above">The reading that the write's dot must exceed; 0 if any dot will do.</param>
-internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, bool IsLastWrite, Guid? RequestId, HybridTime Above)
+internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Coverage Covers, Guid? RequestId, HybridTime Above)
     : ICopyChange
 {
     /// <summary>The highest dot that other owners hold under last-write-wins, which this write replaces; none if none was found.</summary>
     public Dot Last { get; init; }
 
     /// <summary>
-    /// True if everything that this owner holds when the write gets its dot counts as seen, as with a last write. Only for a first try:
-    /// others may have read that one before the next is made.
-    /// </summary>
-    public bool CoversHeld { get; init; }
-
-    /// <summary>
     /// The dot of an earlier try that was too low for other owners; none for a first try. If the dot is still live here, this write
     /// replaces it. If not, the earlier try has taken effect, and must not do so twice.
     /// </summary>
     public Dot Replaces { get; init; }
-
-    /// <summary>
-    /// The versions from which the value was computed. The write is refused if this owner holds anything newer. Null if the value depends
-    /// on nothing.
-    /// </summary>
-    public VersionVector? MadeOf { get; init; }
 
     /// <summary>The number of the topology in which the slot last changed, as the coordinator knows it; 0 matches any.</summary>
     public ulong Since { get; init; }
@@ -75,7 +79,7 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, bo
 
     bool ICopyChange.Counts => true;
 
-    int? ICopyChange.BytesOfOnlyValue => RequestId is null && (IsLastWrite || CoversHeld) ? Value?.Bytes.Length ?? 0 : null;
+    int? ICopyChange.BytesOfOnlyValue => RequestId is null && Covers != Coverage.Seen ? Value?.Bytes.Length ?? 0 : null;
 
     bool ICopyChange.Replaces(Container held) => true;
 
@@ -100,9 +104,9 @@ internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresA
 /// <summary>The details that a write over HTTP or <see cref="IToystore"/> brings into a batch. Its outcome has a context.</summary>
 /// <param name="ContentType">The content type of the value; null for none.</param>
 /// <param name="Seen">The context that the client has sent.</param>
-/// <param name="ReplacesAll">True if the write also replaces values that the client has not seen.</param>
+/// <param name="Covers">The versions that the write replaces.</param>
 /// <param name="IsDelete">True if the write is a tombstone.</param>
-internal sealed record WriteDetails(string? ContentType, VersionVector Seen, bool ReplacesAll, bool IsDelete = false);
+internal sealed record WriteDetails(string? ContentType, VersionVector Seen, Coverage Covers, bool IsDelete = false);
 
 /// <summary>
 /// Decides between a write and the client that waits for it whether the write still happens. A slow disk may answer just when the client is

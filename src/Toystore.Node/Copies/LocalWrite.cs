@@ -26,6 +26,17 @@ internal readonly record struct LocalWrite(CopyRefusal Refusal, Container Result
         new(why, Container.Empty, default, new ValueTask<StoreWrite>(reason)) { Detail = detail };
 }
 
+/// <summary>Changes of several copies, of which the disk gets all or none.</summary>
+/// <param name="each">The result of each change, or only the first refusal: then nothing was done.</param>
+internal class LocalWrites(LocalWrite[] each)
+{
+    /// <summary>The result of each change, or only the first refusal. <see cref="FinishAsync"/> has the outcome on the disk.</summary>
+    public LocalWrite[] Each => each;
+
+    /// <summary>Follows the write to its end, and returns its outcome. Has to be called once, unless the changes were refused.</summary>
+    public virtual Task<StoreWrite> FinishAsync() => each[0].Stored.AsTask();
+}
+
 /// <summary>Reasons for refusing a change of a copy before anything was minted or stored.</summary>
 internal enum CopyRefusal : byte
 {

@@ -171,7 +171,7 @@ internal sealed partial class Replica
 
         /// <summary>Returns the context for the answer to a client's write.</summary>
         public VersionVector SeenByWriter(int index, WriteDetails write) =>
-            write.ReplacesAll ? Decode(_members[index]).Context : write.Seen.With(_members[index].Newest);
+            write.Covers != Coverage.Seen ? Decode(_members[index]).Context : write.Seen.With(_members[index].Newest);
 
         /// <summary>
         /// Returns a client's write as a single one would be returned. <paramref name="ending"/>: the task that <see cref="WriteAsync"/>

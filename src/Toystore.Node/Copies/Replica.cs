@@ -95,24 +95,30 @@ internal sealed partial class Replica(
         ChangeAsync(StoreKey.Data(key), write with { Permit = permit }, durability);
 
     /// <summary>
-    /// Applies writes of different keys in one slot, all or none. Returns the result of each, or only a refusal.
-    /// <paramref name="isKnown"/>: says, once an element can be read, whether nobody has to be told of it
-    /// (<see cref="CollectionChanged"/>).
+    /// Applies writes of different keys in one slot, all or none. <paramref name="isKnown"/>: says, once an element can be read, whether
+    /// nobody has to be told of it (<see cref="CollectionChanged"/>).
     /// </summary>
-    public ValueTask<LocalWrite[]> ApplyTogetherAsync(Key[] keys, ClientWrite[] writes, Durability durability, Predicate<Key>? isKnown)
+    public ValueTask<LocalWrites> ApplyTogetherAsync(
+        StoreKey[] places,
+        ClientWrite[] writes,
+        Durability durability,
+        Predicate<Key>? isKnown
+    )
     {
-        Store.Prefetch(keys);
-        return ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), writes, durability, trace =>
-            isKnown?.Invoke(trace.OfCollection) == true ? trace with { OfCollection = default } : trace
-        );
+        Prefetch(places);
+        return ChangeTogetherAsync(places, writes, durability, isKnown);
     }
 
-    /// <summary>Merges containers of different keys in one slot, all or none. Returns the result of each, or only a refusal.</summary>
-    public ValueTask<LocalWrite[]> MergeTogetherAsync(Key[] keys, Arrived[] arrived, Durability durability)
+    /// <summary>Merges containers of different keys in one slot, all or none.</summary>
+    public ValueTask<LocalWrites> MergeTogetherAsync(StoreKey[] places, Arrived[] arrived, Durability durability)
     {
-        Store.Prefetch(keys);
-        return ChangeTogetherAsync(Array.ConvertAll(keys, StoreKey.Data), arrived, durability, static trace => trace);
+        Prefetch(places);
+        return ChangeTogetherAsync(places, arrived, durability, isKnown: null);
     }
+
+    /// <inheritdoc/>
+    protected override WriteTrace Knowing(in WriteTrace trace, Predicate<Key> isKnown) =>
+        isKnown(trace.OfCollection) ? trace with { OfCollection = default } : trace;
 
     /// <inheritdoc/>
     /// <remarks>
@@ -215,6 +221,20 @@ internal sealed partial class Replica(
     // Any record of an element does: a tombstone may be of one that this node has in memory, and that its disk has refused.
     private static bool ConcernsCollection(Key key, Container before, Container after) =>
         ElementKeys.Has(key.Span) || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
+
+    private void Prefetch(StoreKey[] places)
+    {
+        if (places.Length > 1)
+        {
+            var keys = new Prefetching(Store);
+            foreach (var place in places)
+            {
+                keys.Add(place.Key);
+            }
+
+            keys.Flush();
+        }
+    }
 
     private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
 

@@ -1,9 +1,11 @@
+using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
+using Toystore.Storage;
 
 namespace Toystore.Node.Jobs;
 
@@ -18,12 +20,12 @@ namespace Toystore.Node.Jobs;
 /// <param name="since">The number of the topology in which the slot last changed.</param>
 internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixTime now, HybridTime floor, ulong since)
 {
-    private readonly List<PlannedWrite> _heads = new(1);
-    private readonly List<PlannedWrite> _elements = [];
-    private readonly List<PlannedWrite> _deletes = [];
+    private List<PlannedWrite>? _elements;
+    private List<PlannedWrite>? _deletes;
+    private List<IEnumerable<PlannedWrite>>? _leftovers;
 
     /// <summary>The writes that have to be done before any client is answered.</summary>
-    public List<PlannedWrite> Writes => [.. _heads, .. _elements, .. _deletes];
+    public List<PlannedWrite> Writes { get; } = new(1);
 
     /// <summary>The messages to publish once the writes are done; null if there are none.</summary>
     public List<Change.Message>? Messages { get; private set; }
@@ -32,12 +34,12 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     /// The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them. Null if
     /// there are none.
     /// </summary>
-    public IEnumerable<PlannedWrite>? Leftovers { get; private set; }
+    public IEnumerable<PlannedWrite>? Leftovers => _leftovers?.SelectMany(static removals => removals);
 
     /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>
     public List<(Key Key, CachedCollection? Cached)> Changed { get; } = new(1);
 
-    /// <summary>Plans the writes of a keyspace. The collections in memory count as stored from now on: evict them if that fails.</summary>
+    /// <summary>Plans the writes of a keyspace. The collections in memory count as stored from now on, until <see cref="Revert"/>.</summary>
     public void Add(Keyspace keys)
     {
         for (var index = 0; index < keys.Journal.Count; index++)
@@ -62,6 +64,60 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
                 Add((StoredKey)key);
             }
         }
+
+        Writes.AddRange(CollectionsMarshal.AsSpan(_elements));
+        Writes.AddRange(CollectionsMarshal.AsSpan(_deletes));
+    }
+
+    /// <summary>
+    /// Returns the test whether the collection in memory has the write of a record, once this node's disk shows it; null if the plan has no
+    /// elements. Other owners may acknowledge long before that. A collection that is loaded meanwhile may lack the write.
+    /// </summary>
+    public Predicate<Key>? KnownRecords() => Writes.Exists(static write => write.Write.Kind == ValueKind.Element) ? KnownAsOfNow() : null;
+
+    /// <summary>
+    /// Takes the changes back in memory after a failed commit, so that no collection has to be loaded again.
+    /// <paramref name="mayBeStored"/>: true if some owner may have them; the next round then reads their records.
+    /// </summary>
+    public void Revert(Keyspace keys, bool mayBeStored)
+    {
+        foreach (var (key, cached) in Changed)
+        {
+            var stored = (StoredKey)keys[key];
+            if (cached is not null && cached != stored.Cached)
+            {
+                cache.Remove(key); // it has taken the place of the one that was found, which has missed arrivals since
+                continue;
+            }
+
+            stored.Cached?.Loads += 1; // from now on, a write that this node's disk shows late counts as an arrival
+        }
+
+        foreach (var write in Writes)
+        {
+            write.Collection?.NoteStored(write.Key, write.Element, write.Before);
+        }
+
+        keys.UndoTo(0);
+        foreach (var write in mayBeStored ? Writes : [])
+        {
+            cache.NoteArrival(write.Key);
+        }
+    }
+
+    private Predicate<Key> KnownAsOfNow()
+    {
+        if (Changed is [(_, { } only)])
+        {
+            var loads = only.Loads;
+            return record => ElementKeys.Has(record.Span) && IsAsPlanned((only, loads));
+        }
+
+        var all = Changed.ToDictionary(static each => each.Key, static each => (each.Cached, each.Cached?.Loads ?? 0));
+        return record => ElementKeys.TryGetCollection(record, out var key) && IsAsPlanned(all.GetValueOrDefault(key));
+
+        static bool IsAsPlanned((CachedCollection? Cached, int Loads) planned) =>
+            planned.Cached is { Entry: not null } cached && cached.Loads == planned.Loads;
     }
 
     private static PlannedWrite Removal(ElementRecords records, Element element) => new(records.KeyOf(element), Covering(null, element));
@@ -75,11 +131,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             seen = seen.With(dot);
         }
 
-        return new ClientWrite(value, seen, IsLastWrite: false, RequestId: null, Above: default)
-        {
-            Kind = ValueKind.Element,
-            CoversHeld = value is not null || seen.IsEmpty,
-        };
+        var covers = value is not null || seen.IsEmpty ? Coverage.Held : Coverage.Seen;
+        return new ClientWrite(value, seen, covers, RequestId: null, Above: default) { Kind = ValueKind.Element };
     }
 
     private void Add(StoredKey key)
@@ -125,7 +178,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     {
         var ended = old.Collection.All.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values.OfType<Element>());
         var removed = next is { Count: > 0 } ? ended.Where(element => next.Find(element.Name.Span) is null).ToList() : ended;
-        Leftovers = (Leftovers ?? []).Concat(removed.Select(element => Removal(old.Records, element)));
+        (_leftovers ??= []).Add(removed.Select(element => Removal(old.Records, element)));
     }
 
     // `isOfOther`: true if the element before belongs to the collection that this one replaces.
@@ -139,8 +192,14 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var record = cached.Records.KeyOf(named);
         after?.Stamp = random.Next();
         var write = Covering(after is null ? null : ElementRecords.ValueOf(after, cached.Generations[0]), before);
-        (after is null ? _deletes : _elements).Add(new PlannedWrite(record, write) { Element = after });
-        cached.NoteStored(record, isOfOther ? null : before, after);
+        var planned = new PlannedWrite(record, write)
+        {
+            Collection = cached,
+            Before = isOfOther ? null : before,
+            Element = after,
+        };
+        (after is null ? _deletes ??= [] : _elements ??= []).Add(planned);
+        cached.NoteStored(record, planned.Before, after);
     }
 
     // The head of an empty collection stays as long as elements may arrive that it alone would show.
@@ -178,12 +237,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         if (value is not null || !key.Record.Siblings.IsEmpty || key.IsUnread)
         {
-            var write = new ClientWrite(value, key.Record.Context, IsLastWrite: false, RequestId: null, Above: default)
-            {
-                Kind = kind,
-                MadeOf = key.Certainty == Certainty.Strict ? key.Record.Context : null,
-            };
-            (value is null ? _deletes : _heads).Add(new PlannedWrite(key.Key, write));
+            var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
+            var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind };
+            (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
         }
     }
 }
@@ -193,4 +249,13 @@ internal sealed record PlannedWrite(Key Key, ClientWrite Write)
 {
     /// <summary>The element in memory that is written, and has to learn its dot; null for any other write.</summary>
     public Element? Element { get; init; }
+
+    /// <summary>The element that <see cref="Collection"/> had before; null if it had none.</summary>
+    public Element? Before { get; init; }
+
+    /// <summary>The collection in memory that counts the write as stored; null if none does.</summary>
+    public CachedCollection? Collection { get; init; }
+
+    /// <summary>Returns the place of the record, given its slot.</summary>
+    public StoreKey PlaceIn(Slot slot) => new(StoreArea.Data, slot, Key);
 }

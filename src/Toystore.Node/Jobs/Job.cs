@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -9,7 +8,7 @@ namespace Toystore.Node.Jobs;
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
 internal sealed record Job(IReadOnlyList<WordList> Commands)
 {
-    private Summary? _summary; // made when it is first needed, since a job passes many who ask
+    private Summary _summary; // made when it is first needed, since a job passes many who ask
 
     /// <summary>True for a transaction. Its reply is an array, or a null if a watched key has changed.</summary>
     public bool IsTransaction { get; init; }
@@ -31,6 +30,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
     public bool RefusesStale { get; init; }
+
+    /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
+    public ClientState? Client { get; set; }
 
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsStep && !IsOfOneSlot;
@@ -54,15 +56,26 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public long Bytes => Summed.Bytes;
 
     /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
-    public ReadOnlySpan<Key> Keys => CollectionsMarshal.AsSpan(Summed.Keys);
+    public ReadOnlySpan<Key> Keys => Summed.Keys.AsSpan(0, Summed.KeyCount);
 
     /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
-    public Slot? OnlySlot => Keys is [var first, ..] && Slot.Of(first) is var slot && KeysOutside(slot) is null ? slot : null;
+    public Slot? OnlySlot => Summed.OnlySlot;
 
-    private Summary Summed => _summary ??= Sum();
+    private ref readonly Summary Summed
+    {
+        get
+        {
+            if (_summary.Keys is null)
+            {
+                _summary = Sum();
+            }
+
+            return ref _summary;
+        }
+    }
 
     /// <summary>Returns the command that a request of a job asks for.</summary>
-    public static StoreCommand CommandOf(Words request) => StoreCommands.Find(request.Word(0))!;
+    public static StoreCommand CommandOf(Words request) => request.Command!;
 
     /// <summary>Returns the keys that the job names outside a slot; null if there are none.</summary>
     public List<Key>? KeysOutside(Slot slot)
@@ -81,37 +94,58 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     private Summary Sum()
     {
-        var (keys, isWrite, isStep, bytes) = (new List<Key>(Watched.Count + Commands.Count), false, IsStrict || Watched.Count > 0, 0L);
-        var hasRead = false;
+        var sum = new Summary { Keys = new Key[Watched.Count + Commands.Count], IsStep = IsStrict || Watched.Count > 0 };
         for (var index = 0; index < Watched.Count; index++)
         {
-            keys.Add(Watched[index].Key);
+            sum.Add(Watched[index].Key);
         }
 
         for (var index = 0; index < Commands.Count; index++)
         {
             var (request, command) = (Commands[index], CommandOf(Commands[index]));
             var writes = command.Writes(request);
-            (isWrite, hasRead) = (isWrite || writes, hasRead || !writes);
-            isStep |= command.IsStep(request);
+            sum.IsWrite |= writes;
+            sum.HasRead |= !writes;
+            sum.IsStep |= command.IsStep(request);
             for (var word = 0; word < request.Count; word++)
             {
-                bytes += request[word].Length;
+                sum.Bytes += request[word].Length;
             }
 
             foreach (var word in command.KeysOf(request))
             {
                 if (Key.TryCreate(request[word], out var key))
                 {
-                    keys.Add(key);
+                    sum.Add(key);
                 }
             }
         }
 
-        return new Summary(keys, isWrite, hasRead, isStep, bytes);
+        return sum;
     }
 
-    private readonly record struct Summary(List<Key> Keys, bool IsWrite, bool HasRead, bool IsStep, long Bytes);
+    private struct Summary
+    {
+        public Key[] Keys;
+        public int KeyCount;
+        public Slot? OnlySlot;
+        public bool IsWrite;
+        public bool HasRead;
+        public bool IsStep;
+        public long Bytes;
+
+        public void Add(Key key)
+        {
+            if (KeyCount == Keys.Length)
+            {
+                Array.Resize(ref Keys, 2 * KeyCount);
+            }
+
+            var slot = Slot.Of(key);
+            OnlySlot = KeyCount == 0 || OnlySlot == slot ? slot : null;
+            Keys[KeyCount++] = key;
+        }
+    }
 }
 
 /// <summary>Jobs of one slot that a node has sent together.</summary>

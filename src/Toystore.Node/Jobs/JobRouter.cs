@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -6,217 +8,210 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Jobs;
 
 /// <summary>
-/// Brings jobs to the node that runs them: the first owner of their slot that does not refuse connections, as for steps on strings. The
-/// jobs of a slot keep their order, since only one batch of them is under way at a time. Jobs that are no steps pass over an owner that is
-/// merely silent, and go to a stand-in if no owner can be reached.
+/// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot. A client's jobs for one slot keep their order, since only
+/// one batch of the slot is under way at a time. The callers bound the number of jobs. Safe to call from any thread.
 /// </summary>
-internal sealed class JobRouter
+internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
 {
-    private const int BatchBytesMax = 4 << 20;
-    private static readonly long RepliesBytesMax = MemoryShares.OfProcess.Jobs;
-    private static readonly TimeSpan LoadingMax = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(2);
+    private const int SparesMax = 1024;
 
-    private static readonly Reply Late = new Reply.Error("TRYAGAIN Other commands of the slot were before this one, and its time was up.");
-    private static readonly Reply Busy = new Reply.Error("TRYAGAIN The key is still being read from the disk, or its owners are changing.");
-    private static readonly Reply TooLarge = new Reply.Error(
-        $"ERR A command or a transaction has at most {JobCodec.BytesMax >> 20} MiB, with the keys of other slots that it reads."
-    );
+    private static readonly Reply NoOwner = Errors.Of(ErrorCause.Unavailable, "No owner of the key can be reached; nothing was done.");
 
-    private readonly CoordinationParts _parts;
-    private readonly JobRunner _runner;
-    private readonly SlotQueues<(Job Job, Deadline Deadline), Reply> _queues;
+    private readonly Lock _lock = new(); // guards both fields below, and the jobs that have arrived in each queue
+    private readonly Dictionary<Slot, SlotQueue> _busy = [];
+    private readonly Stack<SlotQueue> _spares = [];
 
-    public JobRouter(CoordinationParts parts, JobRunner runner) => (_parts, _runner, _queues) = (parts, runner, new(SendAsync));
+    // A node that refuses connections is asked all the same: it may be back, and otherwise its refusal comes at once, and says why.
+    private readonly Func<NodeId, Standing> _standingOf = node =>
+        node != parts.Cluster.Now.Self && parts.Peers.Health(node).State == PeerState.Suspect ? Standing.Silent : Standing.Up;
 
-    // A job is a read and then a write.
-    private TimeSpan Timeout => 2 * _parts.Limits.Timeout;
+    /// <summary>Runs a job after those that its client has given before for its slot.</summary>
+    public ValueTask<Reply> RunAsync(Slot slot, Job job)
+    {
+        // Step 2 of an INCR (ARCHITECTURE.md): the job joins the queue of its slot.
+        var pending = Pending(job);
+        SlotQueue queue;
+        bool isBusy;
+        lock (_lock)
+        {
+            ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out isBusy);
+            queue = entry ??= _spares.TryPop(out var spare) ? spare : new SlotQueue();
+            queue.Arrived.Add(pending);
+        }
 
-    /// <summary>Runs a job after those that were given before for its slot.</summary>
-    public ValueTask<Reply> RunAsync(Slot slot, Job job) => _queues.RunAsync(slot, (job, Deadline.After(Timeout, _parts.Time)));
+        if (!isBusy)
+        {
+            _ = SendAllAsync(slot, queue);
+        }
+
+        return pending.Result;
+    }
 
     /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
-    public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
-        (await SendAsync(slot, [(job, Deadline.After(Timeout, _parts.Time))]))[0];
+    public ValueTask<Reply> RunBesideAsync(Slot slot, Job job)
+    {
+        var pending = Pending(job);
+        _ = SendAllAsync(slot, new SlotQueue { Arrived = { pending } });
+        return pending.Result;
+    }
 
-    /// <summary>True if the node that would run a step of a slot is silent, and not yet known to be down.</summary>
+    /// <summary>True if the leader of a slot is silent, and not yet known to be down.</summary>
     public bool HasSilentRunner(Slot slot)
     {
-        var cluster = _parts.Cluster.Now;
-        return Candidates(cluster, slot)
-                .Select(candidate => candidate.Node == cluster.Self ? PeerState.Up : _parts.Peers.Health(candidate.Node).State)
-                .FirstOrDefault(static state => state != PeerState.Refusing) == PeerState.Suspect;
+        var cluster = parts.Cluster.Now;
+        var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
+            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : _standingOf(node)
+        );
+        return choice.Node is { } leader && _standingOf(leader) == Standing.Silent;
     }
 
-    private static long BytesOf(Job job) =>
-        job.Bytes + (job.Foreign.Count == 0 ? 0 : job.Foreign.Sum(static foreign => JobCodec.SizeBound(foreign.Dump)));
+    private static OperationKind KindOf(Job job) => job.IsStep ? OperationKind.Atomic : OperationKind.Merging;
 
-    // Returns as many of the first jobs as one batch has room for, at least one, and their length in bytes.
-    private static (Job[] Jobs, long Bytes) FirstOf(ReadOnlySpan<(Job Job, Deadline Deadline)> waiting)
+    // Returns the first jobs, as far as they are of one kind.
+    private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
+
+    private static Attempt Lost(JobBatch batch, string detail) =>
+        batch.IsWrite
+            ? new Attempt([.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(detail) : Errors.Of(ErrorCause.Busy, detail))])
+            : new Attempt(Standing.Declining, ErrorCause.Unavailable, detail);
+
+    // A node whose store takes no writes decides nothing, so the next owner may.
+    private static Attempt Unwritable(StoreWrite reason, string? detail) =>
+        reason switch
+        {
+            StoreWrite.Full => new Attempt(Standing.Full, ErrorCause.DiskFull, detail),
+            StoreWrite.Overloaded => new Attempt(Standing.Unwritable, ErrorCause.Busy, detail),
+            _ => new Attempt(Standing.Unwritable, ErrorCause.ReadOnly, detail),
+        };
+
+    // A job is a read and then a write.
+    private SlotQueue.PendingJob Pending(Job job) => new(job, Deadline.After(2 * parts.Limits.Timeout, parts.Time));
+
+    private async Unawaited SendAllAsync(Slot slot, SlotQueue queue)
     {
-        var (count, bytes) = (1, BytesOf(waiting[0].Job));
-        while (count < waiting.Length && bytes + BytesOf(waiting[count].Job) is var more and < BatchBytesMax)
+        await SocketLoop.EndOfRound; // the slot's other jobs that have arrived with this one join meanwhile
+        while (TakeArrived(slot, queue))
         {
-            (count, bytes) = (count + 1, more);
-        }
-
-        var jobs = new Job[count];
-        for (var index = 0; index < count; index++)
-        {
-            jobs[index] = waiting[index].Job;
-        }
-
-        return (jobs, bytes);
-    }
-
-    private static Reply[] Each(Job[] jobs, Reply reply) => [.. Enumerable.Repeat(reply, jobs.Length)];
-
-    // Returns the replies of all jobs, or of the first ones if they are large: the door limits the memory of those that it has got.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reply[]> SendAsync(Slot slot, (Job Job, Deadline Deadline)[] waiting)
-    {
-        var replies = new Reply[waiting.Length];
-        var (done, patience) = (0, Deadline.After(LoadingMax, _parts.Time));
-        for (; done < replies.Length && waiting[done].Deadline.HasPassed(_parts.Time); done++)
-        {
-            replies[done] = Late;
-        }
-
-        for (var gathered = 0L; done < replies.Length; )
-        {
-            var (jobs, bytes) = FirstOf(waiting.AsSpan(done));
-            var some =
-                bytes > JobCodec.BytesMax ? [TooLarge]
-                : patience.HasPassed(_parts.Time) ? Each(jobs, Busy)
-                : await SendAsync(slot, jobs, Deadline.After(_parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * bytes), _parts.Time));
-            for (var index = 0; index < some.Count; index++)
+            if (queue.NextBatch(parts.Time) is not { Length: > 0 } jobs)
             {
-                replies[done++] = some[index];
-            }
-
-            if (done < replies.Length && (gathered += some.Sum(static reply => JobCodec.SizeBound(reply))) > RepliesBytesMax)
-            {
-                return replies[..done];
-            }
-
-            if (some.Count == 0)
-            {
-                await Task.Delay(BetweenTries, _parts.Time);
-            }
-        }
-
-        return replies;
-    }
-
-    // Returns the replies of the first jobs. The others have not run.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot slot, Job[] jobs, Deadline deadline)
-    {
-        var cluster = _parts.Cluster.Now;
-        var (isToDeputy, problem) = (false, "CLUSTERDOWN No owner of the key can be reached; nothing was done.");
-        var (firstFull, full) = (default(NodeId), 0);
-        foreach (var (node, isOwner) in Candidates(cluster, slot))
-        {
-            if (!isOwner && AreMost(full))
-            {
-                break;
-            }
-
-            var state = node == cluster.Self ? PeerState.Up : _parts.Peers.Health(node).State;
-            if (state == PeerState.Suspect && !jobs[0].IsStep)
-            {
-                (isToDeputy, jobs) = (true, [.. jobs.TakeWhile(static job => !job.IsStep)]);
+                await (queue.Waiting.Count > 0 ? Task.Delay(SlotQueue.Pause, parts.Time) : Task.CompletedTask);
                 continue;
             }
 
-            var batch = new JobBatch(jobs, isToDeputy || !isOwner) { AcceptsStale = AcceptsStale(jobs) };
-            var (replies, refusal, mayBeAlive, isFull) = await AskAsync(cluster, slot, node, batch, deadline);
-            if (replies is not null)
+            try
+            {
+                Activity.Current = queue.Span;
+                var deadline = Deadline.After(parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes), parts.Time);
+                queue.Answer(await SendAsync(slot, jobs, deadline), parts.Time);
+            }
+            catch (Exception problem)
+            {
+                queue.Fail(problem); // it costs this batch, and not the slot
+            }
+        }
+    }
+
+    // Returns false if no job is left: the slot is idle then.
+    private bool TakeArrived(Slot slot, SlotQueue queue)
+    {
+        lock (_lock)
+        {
+            queue.Waiting.AddRange(queue.Arrived);
+            queue.Arrived.Clear();
+            if (queue.Waiting.Count > 0)
+            {
+                return true;
+            }
+
+            if (_busy.GetValueOrDefault(slot) == queue && _busy.Remove(slot) && _spares.Count < SparesMax)
+            {
+                _spares.Push(queue);
+            }
+
+            return false;
+        }
+    }
+
+    // Returns the replies of the first jobs. The others have not run.
+    private ValueTask<IReadOnlyList<Reply>> SendAsync(Slot slot, Job[] jobs, Deadline deadline)
+    {
+        var cluster = parts.Cluster.Now;
+        var choice = Leadership.Choose(cluster, slot, KindOf(jobs[0]), _standingOf);
+        return choice.Node == cluster.Self && BatchOf(jobs, choice) is var batch && runner.Takes(slot, batch)
+            ? runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline)
+            : AskInTurnAsync(cluster, slot, jobs, choice, deadline);
+    }
+
+    // Asks one node after the other, until one takes the jobs.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<IReadOnlyList<Reply>> AskInTurnAsync(
+        ClusterSnapshot cluster,
+        Slot slot,
+        Job[] jobs,
+        LeaderChoice choice,
+        Deadline deadline
+    )
+    {
+        var (standingOf, refusal) = (_standingOf, NoOwner);
+        while (choice.Node is { } node)
+        {
+            var batch = BatchOf(jobs, choice);
+            var attempt =
+                node != cluster.Self ? await CallAsync(cluster, slot, node, batch, deadline)
+                : runner.Takes(slot, batch) ? new Attempt(await runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
+                : Unwritable(parts.Store.Writable, parts.Store.State.Problem);
+            if (attempt.Replies is { } replies)
             {
                 return replies;
             }
 
-            (isToDeputy, problem) = (isToDeputy || mayBeAlive, isOwner ? refusal : problem);
-            if (isOwner && isFull && full++ == 0)
-            {
-                firstFull = node;
-            }
-
-            if (deadline.HasPassed(_parts.Time) || (isToDeputy && Array.TrueForAll(jobs, static job => job.IsStep)))
-            {
-                break;
-            }
+            refusal = cluster.Ring.Owners(slot).Contains(node) ? attempt.Refusal! : refusal;
+            standingOf = standingOf.With(node, attempt.Standing);
+            choice =
+                choice.IsLastResort || deadline.HasPassed(parts.Time)
+                    ? default
+                    : Leadership.Choose(cluster, slot, KindOf(jobs[0]), standingOf);
         }
 
-        // Without this, a cluster whose disks are full could not be emptied.
-        var lastResort =
-            AreMost(full) && !deadline.HasPassed(_parts.Time)
-                ? await AskAsync(cluster, slot, firstFull, new JobBatch(jobs, isToDeputy) { IsLastResort = true }, deadline)
-                : new Attempt(null, problem);
-        return lastResort.Replies ?? Each(jobs, new Reply.Error(lastResort.Refusal));
-
-        bool AreMost(int owners) => owners > cluster.Ring.Owners(slot).Length / 2;
+        return Array.ConvertAll(FirstOfOneKind(jobs), _ => refusal);
     }
 
-    // Other nodes are told this for a whole batch, so one job that refuses a stale answer decides for all.
-    private bool AcceptsStale(Job[] jobs) => _parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale);
-
-    private ValueTask<Attempt> AskAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline) =>
-        node == cluster.Self ? RunHereAsync(cluster, slot, batch, deadline) : CallAsync(cluster, slot, node, batch, deadline);
-
-    private static IEnumerable<(NodeId Node, bool IsOwner)> Candidates(ClusterSnapshot cluster, Slot slot)
-    {
-        for (var position = 0; position < cluster.Ring.AllOwners(slot).Length; position++)
+    // Other nodes are told for a whole batch whether it accepts stale answers, so one job that refuses them decides for all.
+    private JobBatch BatchOf(Job[] jobs, LeaderChoice choice) =>
+        new(choice.IsFallback ? FirstOfOneKind(jobs) : jobs, choice.IsFallback)
         {
-            if (cluster.Ring.AllOwners(slot)[position] is var owner && cluster.IsMember(owner))
-            {
-                yield return (owner, position < cluster.Ring.Owners(slot).Length);
-            }
-        }
-
-        foreach (var standIn in (NodeId[])[.. cluster.Ring.PreferenceList(slot).StandIns])
-        {
-            yield return (standIn, false);
-        }
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Attempt> RunHereAsync(ClusterSnapshot cluster, Slot slot, JobBatch batch, Deadline deadline) =>
-        _runner.Takes(slot, batch)
-            ? new Attempt(await _runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
-            : Unwritable(_parts.Store.Writable, _parts.Store.State.Problem);
+            IsLastResort = choice.IsLastResort,
+            AcceptsStale = parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),
+        };
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> CallAsync(ClusterSnapshot cluster, Slot slot, NodeId node, JobBatch batch, Deadline deadline)
     {
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
-        var reply = await _parts.Peers.CallAsync(
-            node,
-            cluster.EpochOf(slot, ClusterLevel.OfCollections),
-            request,
-            deadline,
-            CancellationToken.None
-        );
+        var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
+        var reply = await parts.Peers.CallAsync(node, epoch, request, deadline, CancellationToken.None);
         switch (reply)
         {
             case PeerReply.Ran(var bytes) when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Length:
                 return new Attempt(replies);
             case PeerReply.StaleEpoch(var theirs):
-                return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await _parts.LearnAsync(newer, deadline) is not null
+                return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await parts.LearnAsync(newer, deadline) is not null
                     ? new Attempt([])
-                    : new Attempt(null, $"CLUSTERDOWN {node} is at topology {theirs}; nothing was done.", MayBeAlive: true);
+                    : new Attempt(Standing.Declining, ErrorCause.Busy, $"{node} is at topology {theirs}; nothing was done.");
             case PeerReply.Refused(var reason, var detail):
                 return Unwritable(reason, detail);
             case PeerReply.Overloaded:
-                return new Attempt(null, $"TRYAGAIN {node} is overloaded; nothing was done.", MayBeAlive: true);
+                return new Attempt(Standing.Declining, ErrorCause.Busy, $"{node} is overloaded; nothing was done.");
             case PeerReply.Unreachable(var detail):
-                return new Attempt(null, $"CLUSTERDOWN {node}: {detail}", _parts.Peers.Health(node).State != PeerState.Refusing);
+                var standing = parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : Standing.Declining;
+                return new Attempt(standing, ErrorCause.Unavailable, $"{node}: {detail}");
             default:
                 return Lost(
                     batch,
@@ -225,24 +220,14 @@ internal sealed class JobRouter
         }
     }
 
-    private static Attempt Lost(JobBatch batch, string detail) =>
-        batch.IsWrite
-            ? new Attempt([.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(detail) : new Reply.Error($"TRYAGAIN {detail}"))])
-            : new Attempt(null, $"CLUSTERDOWN {detail}", MayBeAlive: true);
+    // The answer of one node. Without replies nothing was done, and the next node may be asked.
+    private readonly record struct Attempt(IReadOnlyList<Reply>? Replies)
+    {
+        public Attempt(Standing standing, ErrorCause cause, string? detail)
+            : this(Replies: null) => (Standing, Refusal) = (standing, Errors.Of(cause, detail ?? ""));
 
-    // A node whose store takes no writes decides nothing, so the next owner may.
-    private static Attempt Unwritable(Storage.StoreWrite reason, string? detail) =>
-        new(
-            null,
-            $"{(reason == Storage.StoreWrite.Full ? "OOM" : reason == Storage.StoreWrite.Overloaded ? "TRYAGAIN" : "READONLY")} {detail}",
-            IsFull: reason == Storage.StoreWrite.Full
-        );
+        public Standing Standing { get; }
 
-    // Without replies nothing was done, and the next node is asked. MayBeAlive: this one may be running steps for others.
-    private readonly record struct Attempt(
-        IReadOnlyList<Reply>? Replies,
-        string Refusal = "",
-        bool MayBeAlive = false,
-        bool IsFull = false
-    );
+        public Reply? Refusal { get; }
+    }
 }

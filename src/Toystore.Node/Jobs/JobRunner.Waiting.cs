@@ -17,17 +17,17 @@ internal sealed partial class JobRunner
         var waiter = _waiters.Enter(key);
         try
         {
-            var replies = await _queues.RunAsync(slot, request);
+            var replies = await EnqueueAsync(slot, request);
             var until = Deadline.After(
-                TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_parts.Time).Ticks / 2)),
-                _parts.Time
+                TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2)),
+                _coordination.Time
             );
             return
                 replies is [Reply.Integer(var version)]
                 && words.TryInteger(2, out var known)
                 && known == version
                 && await Alarm.EndsBeforeAsync(waiter.Task, until, _coordination.Wheel)
-                ? await _queues.RunAsync(slot, request)
+                ? await EnqueueAsync(slot, request)
                 : replies;
         }
         finally

@@ -2,43 +2,41 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Jobs;
 
-/// <summary>Runs the jobs that are sent to this node, those of one slot in rounds (<see cref="Round"/>), one round at a time.</summary>
-internal sealed partial class JobRunner
+/// <summary>
+/// This node as the leader of slots, or as their fallback. Everything that depends on what it reads runs here, in rounds
+/// (<see cref="Round"/>): Redis jobs, conditional writes and updates. Safe to call from any thread.
+/// </summary>
+internal sealed partial class JobRunner : ILeader
 {
-    private static readonly JobBatch NoJobs = new([], IsToDeputy: false);
+    private static readonly TimeSpan UntilReadable = TimeSpan.FromMilliseconds(1);
 
     private readonly CoordinationParts _coordination;
     private readonly Coordinator _coordinator;
-    private readonly RoundParts _parts;
-    private readonly Action<Key> _unsettled;
-    private readonly Action<Change.Message> _publish;
+    private readonly LeaderParts _parts;
     private readonly KeyWaiters _waiters = new();
-    private readonly SlotQueues<Request, IReadOnlyList<Reply>> _queues;
+    private readonly OpenShares _shares;
+    private readonly WorkQueues _queues;
+    private readonly Func<Slot, CommandWork> _newWork;
 
-    /// <param name="coordination">The parts that reach the owners.</param>
-    /// <param name="coordinator">The coordinator of this node.</param>
-    /// <param name="parts">The parts of rounds.</param>
-    /// <param name="unsettled">Told of a collection that keeps its head although it is empty.</param>
-    /// <param name="publish">Publishes a message of a script.</param>
-    public JobRunner(
-        CoordinationParts coordination,
-        Coordinator coordinator,
-        RoundParts parts,
-        Action<Key> unsettled,
-        Action<Change.Message> publish
-    )
+    public JobRunner(LeaderParts parts)
     {
-        (_coordination, _coordinator, _queues) = (coordination, coordinator, new(RunRoundAsync));
-        (_unsettled, _publish) = (unsettled, publish);
-        _parts = parts with { Committed = Committed };
+        (_coordination, _coordinator, _parts) = (parts.Coordination, parts.Coordinator, parts with { Wake = _waiters.Wake });
+        _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
+        _queues = new WorkQueues(work => Round.Run(_coordination, _coordinator, work));
+        _newWork = slot => new CommandWork(_parts, slot);
     }
+
+    /// <summary>Returns the length of the leader's queues.</summary>
+    public IEnumerable<QueueReading> Queues() => [new("work of the leader", _queues.Count, null)];
 
     /// <summary>True unless the jobs write, this node's store takes no writes, and another owner's may.</summary>
     public bool Takes(Slot slot, JobBatch batch) =>
@@ -48,12 +46,12 @@ internal sealed partial class JobRunner
 
     /// <summary>
     /// Runs jobs that this node <see cref="Takes"/>, unless their deadline passes before. Returns the replies of the first ones; those
-    /// after them have not run, and are to be sent again.
+    /// after them have not run, and are to be sent again. <paramref name="since"/>: see <see cref="JobRequest.Since"/>.
     /// </summary>
     public ValueTask<IReadOnlyList<Reply>> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline) =>
         batch.Jobs is [{ IsTransaction: false, Commands: [var request] }] && NodeCommands.Awaits(request) && request.TryKey(1, out var key)
             ? AwaitAsync(slot, key, request, new Request(batch, since, deadline))
-            : _queues.RunAsync(slot, new Request(batch, since, deadline));
+            : EnqueueAsync(slot, new Request(batch, since, deadline));
 
     /// <summary>Answers a node that has sent jobs.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -84,50 +82,54 @@ internal sealed partial class JobRunner
         }
     }
 
-    // A round has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
-    private ValueTask<IReadOnlyList<Reply>[]> RunRoundAsync(Slot slot, Request[] requests)
+    /// <inheritdoc/>
+    public async ValueTask<WriteOutcome?> WriteAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline
+    )
     {
-        var (cluster, least) = (_coordination.Cluster.Now, _coordination.Limits.Timeout / 4);
-        var (batches, deadline) = (new JobBatch[requests.Length], default(Deadline?));
-        for (var index = 0; index < requests.Length; index++)
+        var slot = Slot.Of(key);
+        if (_coordinator.Check(cluster, slot, options, out var seen, out var since) is { } refused)
         {
-            var (batch, since, its) = requests[index];
-            var isTaken = its.Remaining(_parts.Time) >= least && since == cluster.Topology.SinceOf(slot);
-            batches[index] = isTaken ? batch : NoJobs;
-            deadline = isTaken && !(deadline?.Timestamp <= its.Timestamp) ? its : deadline;
+            return refused;
         }
 
-        var noRoom = _coordination.Store.Writable == StoreWrite.Full ? Errors.Of(_coordinator.Unwritable()) : null;
-        return new Round(_parts, cluster, slot, deadline ?? default)
+        while (true)
         {
-            NoRoom = noRoom,
-            SeparatesRemovals = _coordinator.HasMetFullDisks,
-        }.RunAsync(batches);
-    }
-
-    private void Committed(CommitPlan plan)
-    {
-        foreach (var (key, cached) in plan.Changed)
-        {
-            if (cached is null)
+            var work = new ConditionalWork(_parts, cluster, key, value, options, deadline) { Seen = seen, Since = since };
+            var outcome = await work.RunInAsync(_queues);
+            var now = _coordination.Cluster.Now;
+            if (outcome is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
             {
-                _parts.Cache.Remove(key);
-            }
-            else
-            {
-                _parts.Cache.NoteUse(cached);
+                return outcome;
             }
 
-            _waiters.Wake(key);
-            if (cached is { Collection.Count: 0 })
+            if (deadline.HasPassed(_coordination.Time))
             {
-                _unsettled(key);
+                return Coordinator.ChangedMeanwhile;
             }
+
+            cluster = now;
+            await Task.Delay(UntilReadable, _coordination.Time); // a plain write came between, and shows once it is on the disk
         }
-
-        plan.Messages?.ForEach(_publish);
     }
 
-    // Since: the number of the topology in which the slot last changed, by which the sender has chosen this node.
+    /// <inheritdoc/>
+    public ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
+        _coordinator.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
+            ? new(refused)
+            : new ShareWork(_parts, _shares, cluster, key, options, deadline).RunInAsync(_queues);
+
+    private ValueTask<IReadOnlyList<Reply>> EnqueueAsync(Slot slot, Request request)
+    {
+        // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in.
+        var waiting = new JobRequest(request.Batch, request.Since, request.Deadline);
+        _queues.Add(slot, waiting, _newWork);
+        return waiting.Result;
+    }
+
     private readonly record struct Request(JobBatch Batch, ulong Since, Deadline Deadline);
 }

@@ -22,19 +22,24 @@ internal sealed class KeyOpener(
     CollectionTidier tidier
 )
 {
-    private readonly AgreedReads _agreed = new(parts);
+    private const int LargeCount = 2048; // elements, from which on a load holds up only its own key
+    private static readonly TimeSpan UntilLarge = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Opens a key whose lock the caller holds. Null if it has to be tried again: it is still being loaded, or its slot has changed.
+    /// Opens a key that no other work of this node has open. <paramref name="agreed"/>: its record, if a strict quorum is known to have
+    /// that. Returns null if it has to be tried again: it is still being loaded, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<StoredKey?> OpenAsync(ClusterSnapshot cluster, Key key, DateTimeOffset now, Deadline deadline)
+    public async ValueTask<StoredKey?> OpenAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        Slot slot,
+        Container? agreed,
+        DateTimeOffset now,
+        Deadline deadline
+    )
     {
-        var agreed = _agreed.TryBegin(cluster, key, deadline);
-        await (agreed?.Ended ?? Task.CompletedTask);
-        if (
-            (agreed?.Record is { } same ? (same, Certainty.Strict) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty)
-        )
+        if ((agreed is not null ? (agreed, Certainty.Strict) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty))
         {
             return null;
         }
@@ -53,11 +58,14 @@ internal sealed class KeyOpener(
             };
         }
 
-        var isAlive = head.IsAlive(moment);
-        if (
-            await LoadAsync(cluster, key, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, deadline)
-            is not { } cached
-        )
+        var (isAlive, since) = (head.IsAlive(moment), cluster.Topology.SinceOf(slot));
+        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        {
+            cache.Add(cached = new CachedCollection(key, head.Generations, new Collection(head.Type), since));
+        }
+
+        var wasLoaded = cached.IsLoaded;
+        if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, deadline))
         {
             return null;
         }
@@ -75,6 +83,7 @@ internal sealed class KeyOpener(
             Head = head,
             Cached = cached,
             IsPartial = !isWhole,
+            IsNewlyLoaded = !wasLoaded,
             Version = VersionOf(record, isAlive, cached.Digest),
 
             // An expired head is never swept while an earlier one without an expiry stands beside it.
@@ -126,42 +135,54 @@ internal sealed class KeyOpener(
             : null;
     }
 
-    private async ValueTask<CachedCollection?> LoadAsync(
+    // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> TryLoadAsync(
         ClusterSnapshot cluster,
-        Key key,
+        CachedCollection cached,
         CollectionHead head,
         ulong record,
         bool hasQuorum,
         Deadline deadline
     )
     {
-        var since = cluster.Topology.SinceOf(Slot.Of(key));
-        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        if (!cached.Loading.IsCompleted && !await EndsUnlessLargeAsync(cached, deadline))
         {
-            cache.Add(cached = new CachedCollection(key, head.Generations, new Collection(head.Type), since));
-        }
-
-        if (!await HasEndedAsync(cached.Loading, deadline))
-        {
-            return null;
+            return false;
         }
 
         if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || head.Digest == cached.Digest))
         {
             cached.WholeUnder = record;
         }
-        else if (!await HasEndedAsync(cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum), deadline))
+        else
         {
-            return null;
+            // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
+            var catchesUp = cached.IsLoaded;
+            cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum);
+            if (!await (catchesUp ? EndsWithinAsync(cached, deadline.Remaining(parts.Time) / 3) : EndsUnlessLargeAsync(cached, deadline)))
+            {
+                return false;
+            }
         }
 
         cache.NoteUse(cached);
-        return cached;
+        return true;
     }
 
-    private async ValueTask<bool> HasEndedAsync(Task loading, Deadline deadline) =>
-        loading.IsCompleted
-        || await Alarm.EndsBeforeAsync(loading, Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time), parts.Wheel);
+    private async ValueTask<bool> EndsUnlessLargeAsync(CachedCollection cached, Deadline deadline)
+    {
+        var until = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(parts.Time))
+        {
+            await EndsWithinAsync(cached, UntilLarge);
+        }
+
+        return cached.Loading.IsCompleted;
+    }
+
+    private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan time) =>
+        cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(time, parts.Time), parts.Wheel);
 }
 
 /// <summary>An open key with what is stored of it.</summary>
@@ -183,6 +204,9 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>The collection of that head.</summary>
     public CachedCollection? Cached { get; init; }
 
+    /// <summary>True if the collection was not in memory before.</summary>
+    public bool IsNewlyLoaded { get; init; }
+
     /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }
 }
@@ -199,9 +223,9 @@ internal enum Certainty
     /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
     Sloppy,
 
-    /// <summary>As a strict quorum of other owners has it, which has no room for what this node holds: not enough for a step.</summary>
+    /// <summary>As a strict quorum of other owners has it, which has no room for what this node holds: not enough for an atomic operation.</summary>
     BehindOwn,
 
-    /// <summary>With every write that a strict quorum has taken: enough for a step.</summary>
+    /// <summary>With every write that a strict quorum has taken: enough for an atomic operation.</summary>
     Strict,
 }

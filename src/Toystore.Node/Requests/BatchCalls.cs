@@ -27,8 +27,11 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>The number of requests.</summary>
     public int Count => _calls.Count;
 
+    /// <summary>The number of messages, and of other things that are followed, that have not ended.</summary>
+    public int Underway => Volatile.Read(ref _underway);
+
     /// <summary>True if all requests have been answered, or will not be.</summary>
-    public bool AreOver => Volatile.Read(ref _underway) == 0;
+    public bool AreOver => Underway == 0;
 
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
@@ -57,6 +60,10 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         node = owners[position];
         return true;
     }
+
+    /// <summary>True if the owner that a request has asked has a record with this digest, and knows all that it should.</summary>
+    public bool Confirms(int number, ulong digest) =>
+        this[number].Reply is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest;
 
     /// <summary>Adds a request, which <see cref="Send"/> sends. Returns its number.</summary>
     public int Add(NodeId to, Slot slot, PeerRequest request)
@@ -118,6 +125,15 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         SignalElsewhere();
     }
 
+    // Callers add other requests only for nodes that they CanReach.
+    private static bool JoinsOthers(PeerRequest request, int version) =>
+        request switch
+        {
+            PeerRequest.StoreTogether => version >= FrameFormat.VersionOfRounds,
+            PeerRequest.Store => version >= FrameFormat.VersionOfBatches,
+            _ => true,
+        };
+
     private int FirstReceiverAmong(ReadOnlySpan<NodeId> owners, OwnerSet except)
     {
         foreach (var receiver in CollectionsMarshal.AsSpan(_receivers))
@@ -136,12 +152,16 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];
         var (to, count, bytes) = (calls[0].To, 0, 0L);
+        var version = cluster.IsMember(to) ? parts.Peers.Health(to).Version : 0;
         foreach (ref var call in calls)
         {
             if (call.To == to)
             {
                 bytes += call.Request.SizeBound;
-                if (bytes > MessageBytesMax && count > 0)
+                if (
+                    count > 0
+                    && (bytes > MessageBytesMax || !JoinsOthers(calls[0].Request, version) || !JoinsOthers(call.Request, version))
+                )
                 {
                     break; // requests to one node arrive in their order
                 }
@@ -157,6 +177,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
             {
                 (requests[taken++], calls[number].IsSent) = (calls[number].Request, true);
                 since = since < cluster.Ring.LastChange ? Math.Max(since, cluster.Topology.SinceOf(calls[number].Slot)) : since;
+                since = calls[number].Request.Level > ClusterLevel.First ? Math.Max(since, cluster.Topology.Level.Since) : since;
             }
         }
 
@@ -191,7 +212,10 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         var requests = Together(first, out var epoch);
         var sent = parts.Time.GetTimestamp();
         var message = requests is [var only] ? only : new PeerRequest.Many(requests);
-        Distribute(first, requests.Length, await parts.Peers.CallAsync(this[first].To, epoch, message, deadline, CancellationToken.None));
+        var reply = cluster.IsMember(this[first].To)
+            ? await parts.Peers.CallAsync(this[first].To, epoch, message, deadline, CancellationToken.None)
+            : new PeerReply.Unreachable("it is no member any more");
+        Distribute(first, requests.Length, reply);
         if (this[first].Reply is PeerReply.HeldDigest or PeerReply.LastWrite)
         {
             parts.Hedging.Observe(sent);

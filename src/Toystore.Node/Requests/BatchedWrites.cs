@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -28,7 +29,7 @@ internal sealed class BatchedWrites
     private Replica.Group? _group; // null if the store, or a call to another owner, may still use the last one
     private Replica.Group? _spare; // an earlier one that nobody uses any more; set on any thread
     private Task? _storing; // null if the store has answered
-    private BatchCalls? _calls;
+    private Replication? _replication;
 
     public BatchedWrites(CoordinationParts parts, Coordinator coordinator, WriteDurability durability)
     {
@@ -64,7 +65,7 @@ internal sealed class BatchedWrites
     /// <summary>Forgets the writes, whose outcomes are known.</summary>
     public void Clear()
     {
-        (Bytes, HaveOtherOwners, _calls, _storing) = (0, false, null, null);
+        (Bytes, HaveOtherOwners, _replication, _storing) = (0, false, null, null);
         _writes.Clear();
         _group?.Clear();
     }
@@ -89,8 +90,9 @@ internal sealed class BatchedWrites
         // Whoever waits for a write may have been told that its outcome is unknown, and have written again. So it does not begin any more.
         var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
-        var calls = _calls = new BatchCalls(_parts, cluster, Count * (cluster.Topology.Quorums.Copies - 1));
-        AddCalls(cluster, calls);
+        var replication = _replication = new Replication(_parts, _coordinator, cluster, Count);
+        var calls = replication.Calls;
+        AddWrites(cluster, replication);
         calls.Send(deadline);
         if (_storing is not null)
         {
@@ -99,10 +101,10 @@ internal sealed class BatchedWrites
 
         // An owner that answers late is asked again, write by write, while others can still stand in for it.
         await calls.UntilAsync(Deadline.After(deadline.Remaining(_parts.Time) / 4, _parts.Time), _areDone);
-        var missed = Conclude();
+        Conclude();
         var going = GoOn(cluster, deadline);
         (var group, _group) = (going is null && _storing is null ? _group : null, null);
-        _ = BringMissedAsync(cluster, calls, missed, group, deadline);
+        _ = BringMissedAsync(replication, group, deadline);
         foreach (var (write, outcome) in going ?? [])
         {
             // A write that nobody stored may find a better coordinator.
@@ -159,15 +161,14 @@ internal sealed class BatchedWrites
     // policy Replace, covers this node's copy, which has to be whole, and the same as the other owner's.
     private bool KnowsEarlier(ref BatchedWrite write, BatchCalls? questions)
     {
-        var answer = write.Question < 0 ? null : questions![write.Question].Reply;
         if (write.Replaces && HaveOtherOwners)
         {
             return _parts.Replica.TryReadDigest(write.Place, out var digest, out _, out var unknowing)
                 && !unknowing
-                && (write.Question < 0 || (answer is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest));
+                && (write.Question < 0 || questions!.Confirms(write.Question, digest));
         }
 
-        if (answer is not PeerReply.LastWrite { Unknowing: false } last)
+        if (write.Question < 0 || questions![write.Question].Reply is not PeerReply.LastWrite { Unknowing: false } last)
         {
             return write.Question < 0;
         }
@@ -193,7 +194,7 @@ internal sealed class BatchedWrites
         }
     }
 
-    private void AddCalls(ClusterSnapshot cluster, BatchCalls calls)
+    private void AddWrites(ClusterSnapshot cluster, Replication replication)
     {
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -203,16 +204,7 @@ internal sealed class BatchedWrites
             }
 
             var store = new PeerRequest.StorePlain(write.Key, container, _group.Durability);
-            (write.FirstCall, write.Needed) = (calls.Count, cluster.Ring.QuorumsOf(write.Slot).Writes);
-            foreach (var owner in cluster.Ring.AllOwners(write.Slot))
-            {
-                if (owner != cluster.Self)
-                {
-                    calls.Add(owner, write.Slot, store);
-                }
-            }
-
-            write.Calls = calls.Count - write.FirstCall;
+            write.Sent = replication.Add(write.Slot, OwnersNeeded.Of(cluster, write.Slot), store);
         }
     }
 
@@ -220,7 +212,7 @@ internal sealed class BatchedWrites
     {
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Calls > 0 && !IsDone(write))
+            if (write.Sent is not null && !IsDone(write))
             {
                 return false;
             }
@@ -229,40 +221,20 @@ internal sealed class BatchedWrites
         return true;
     }
 
-    private bool IsDone(in BatchedWrite write)
-    {
-        var stored = _storing?.IsCompleted != false && _group![write.Joined] == StoreWrite.Done ? 1 : 0;
-        for (var call = 0; call < write.Calls; call++)
-        {
-            stored += _calls![write.FirstCall + call].Reply is PeerReply.Stored ? 1 : 0;
-        }
+    private bool IsDone(in BatchedWrite write) =>
+        _replication!.Fold(write.Sent!.Value, _storing?.IsCompleted == false ? null : _group![write.Joined]).State == WriteState.Done;
 
-        return stored >= write.Needed;
-    }
-
-    // Returns the requests to owners that have not stored a write that is done.
-    private List<int> Conclude()
+    private void Conclude()
     {
-        var missed = new List<int>(_calls!.AreOver ? 0 : Count);
         var done = default(WriteOutcome.Done);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Calls == 0 || !IsDone(write))
+            if (write.Sent is { } sent && IsDone(write))
             {
-                continue;
-            }
-
-            write.Outcome = write.Told(done ??= new WriteOutcome.Done(default, write.Needed, _durability));
-            for (var call = write.FirstCall; call < write.FirstCall + write.Calls; call++)
-            {
-                if (_calls![call].Reply is not PeerReply.Stored)
-                {
-                    missed.Add(call);
-                }
+                write.Outcome = write.Told(done ??= new WriteOutcome.Done(default, sent.Needed.Most, _durability));
+                _replication!.NoteDone(sent);
             }
         }
-
-        return missed;
     }
 
     // Goes on with the writes that too few owners have stored. Returns null if there are none.
@@ -272,9 +244,9 @@ internal sealed class BatchedWrites
         for (var index = 0; index < _writes.Count; index++)
         {
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
-            if (write is { Calls: > 0, Outcome: null })
+            if (write is { Sent: { } sent, Outcome: null })
             {
-                var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), AnswersTo(cluster, write));
+                var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent));
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
                 (going ??= []).Add(
                     (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
@@ -287,58 +259,13 @@ internal sealed class BatchedWrites
 
     private WriteOptions OptionsOf(in BatchedWrite write) => new() { Durability = _durability, OmitsContext = write.Context is null };
 
-    private PeerReply?[] AnswersTo(ClusterSnapshot cluster, in BatchedWrite write)
+    // The requests have their bytes in the group, so that is used again only if every one of them was stored.
+    private async Unawaited BringMissedAsync(Replication replication, Replica.Group? group, Deadline deadline)
     {
-        var owners = cluster.Ring.AllOwners(write.Slot);
-        var answers = new PeerReply?[owners.Length];
-        for (int owner = 0, call = write.FirstCall; owner < owners.Length; owner++)
-        {
-            answers[owner] = owners[owner] == cluster.Self ? null : _calls![call++].Reply;
-        }
-
-        return answers;
-    }
-
-    // Clients do not wait for the last owners. Once these have answered, what they have not stored is sent again, or kept for them. The
-    // requests have their bytes in the group, so that is used again only if every one of them was stored.
-    private async Unawaited BringMissedAsync(
-        ClusterSnapshot cluster,
-        BatchCalls calls,
-        List<int> missed,
-        Replica.Group? group,
-        Deadline deadline
-    )
-    {
-        await (missed.Count > 0 ? calls.UntilAsync(deadline) : default);
-        foreach (var number in missed)
-        {
-            if (calls[number] is { Reply: not PeerReply.Stored } call)
-            {
-                group = null;
-                BringMissed(cluster, call, deadline);
-            }
-        }
-
-        if (group is not null)
+        if (await replication.BringMissedAsync(deadline) && group is not null)
         {
             group.Clear();
             Volatile.Write(ref _spare, group);
-        }
-    }
-
-    // An owner that cannot keep up with batches is not sent their writes once more, one by one. Nor is one that is down, unless another
-    // member can stand in for it.
-    private void BringMissed(ClusterSnapshot cluster, in BatchCalls.Call call, Deadline deadline)
-    {
-        var store = ((PeerRequest.StorePlain)call.Request).ToStore()!;
-        var hasStandIn = cluster.Ring.PreferenceList(call.Slot).StandIns.GetEnumerator().MoveNext();
-        if ((call.Reply is PeerReply.Unreachable && !hasStandIn) || call.Reply is PeerReply.Overloaded || deadline.HasPassed(_parts.Time))
-        {
-            _parts.Hints.Keep(store, call.To);
-        }
-        else
-        {
-            _coordinator.BringMissed(cluster, store, call.To);
         }
     }
 
@@ -349,9 +276,7 @@ internal sealed class BatchedWrites
         public readonly int Question = question;
         public PlainWrite Plain = plain;
         public int Joined = -1; // its number in the group
-        public int FirstCall;
-        public int Calls; // to other owners; 0 if nothing has been stored
-        public int Needed;
+        public Replicated? Sent; // null if nothing has been stored
         public ContextToken? Context; // for the answer; null if the client wants none
         public WriteOutcome? Outcome;
 
@@ -369,13 +294,12 @@ internal sealed class BatchedWrites
             new(
                 Plain.IsDelete ? null : new Value(value, Plain.Details?.ContentType, Plain.ExpiresAt?.ToDateTimeOffset()),
                 Plain.Details?.Seen ?? default,
-                IsLastWrite: !Replaces && Plain.Details?.ReplacesAll != false,
+                Replaces ? Coverage.Held : Plain.Details?.Covers ?? Coverage.All,
                 RequestId: null,
                 Above: default
             )
             {
                 Last = Plain.Last,
-                CoversHeld = Replaces,
             };
     }
 }

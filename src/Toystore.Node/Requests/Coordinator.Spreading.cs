@@ -20,7 +20,23 @@ internal sealed partial class Coordinator
     // hopeless clock.
     private const int RemintsMax = 3;
 
+    /// <summary>The outcome of an atomic operation whose key plain writes have changed until its time was up.</summary>
+    public static readonly WriteOutcome.NotDone ChangedMeanwhile = new(
+        NotDoneReason.Overloaded,
+        "Others have written the key again and again while a new value was made of it."
+    );
+
     private static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+    private static readonly TimeSpan FullDisksLast = TimeSpan.FromMinutes(1);
+
+    private long _fullDisksUntil = long.MinValue;
+
+    /// <summary>True if a commit has lately failed because the disks of other owners are full.</summary>
+    public bool HasMetFullDisks =>
+        Volatile.Read(ref _fullDisksUntil) is var until and not long.MinValue && parts.Time.GetTimestamp() < until;
+
+    /// <summary>Sets <see cref="HasMetFullDisks"/> for a while.</summary>
+    public void NoteFullDisks() => Volatile.Write(ref _fullDisksUntil, Deadline.After(FullDisksLast, parts.Time).Timestamp);
 
     /// <summary>
     /// Returns the number of owners, this one included, that have to say what they hold before a plain last write gets its dot.
@@ -45,13 +61,43 @@ internal sealed partial class Coordinator
             PlainWrite(cluster, key, Slot.Of(key), write.Value, deadline) with
             {
                 Options = options,
-                Replaces = write.CoversHeld && !options.OmitsContext,
+                Replaces = write.Covers == Coverage.Held && !options.OmitsContext,
             },
             write,
             before
         );
 
-    /// <summary>Brings a plain write that is done to an owner that has not stored it, or keeps it for that owner.</summary>
+    /// <summary>
+    /// Writes one record of a set by itself, and notes its dots. <paramref name="before"/>: the try of the whole set, if there was one.
+    /// Returns null if nothing was stored because the slot or the record has changed.
+    /// </summary>
+    public ValueTask<WriteOutcome?> WriteRecordAsync(
+        ClusterSnapshot cluster,
+        WriteSet set,
+        int index,
+        OwnersNeeded needed,
+        FirstTry? before
+    )
+    {
+        var (write, quorums) = (set.Writes[index] with { Since = 0, Permit = null }, cluster.Ring.QuorumsOf(set.Slot));
+        var request = new CoordinatedWrite(
+            cluster,
+            set.Places[index].Key,
+            set.Slot,
+            write.Value,
+            set.Options,
+            needed,
+            quorums,
+            Sloppy: !set.IsAtomic,
+            set.Deadline
+        )
+        {
+            IsAtomic = set.IsAtomic,
+        };
+        return SpreadAsync(request, write, before, dot => set.Dots[index] = dot);
+    }
+
+    /// <summary>Brings a write that is done to an owner that has not stored it, or keeps it for that owner.</summary>
     public void BringMissed(ClusterSnapshot cluster, PeerRequest.Store store, NodeId owner)
     {
         var slot = Slot.Of(store.Key);
@@ -71,18 +117,7 @@ internal sealed partial class Coordinator
     }
 
     private static CoordinatedWrite PlainWrite(ClusterSnapshot cluster, Key key, Slot slot, Value? value, Deadline deadline) =>
-        new(
-            cluster,
-            key,
-            slot,
-            value,
-            IsLastWrite: true,
-            Plain,
-            OwnersNeeded.Of(cluster, slot),
-            cluster.Ring.QuorumsOf(slot),
-            Sloppy: true,
-            deadline
-        );
+        new(cluster, key, slot, value, Plain, OwnersNeeded.Of(cluster, slot), cluster.Ring.QuorumsOf(slot), Sloppy: true, deadline);
 
     // `before`: the first try, if the owners have been asked already. `minted`: told the dot of each try.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -100,7 +135,7 @@ internal sealed partial class Coordinator
             var self = request.Cluster.PositionOfSelf(request.Slot);
             var inPlaceOf = self < 0 ? OwnerToStandInFor(request) : -1;
             var local = before?.Local ?? await WriteHereAsync(request, write, durability.ToStore(), inPlaceOf);
-            if (local.Refusal == CopyRefusal.Overtaken && attempt == 0)
+            if (local.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed && attempt == 0)
             {
                 return null;
             }
@@ -112,10 +147,10 @@ internal sealed partial class Coordinator
             }
 
             minted?.Invoke(local.Newest);
-            if (write.CoversHeld)
+            if (write.Covers == Coverage.Held)
             {
                 // From here on others may have read this try, and may write with it in view. So the write covers no more than it does now.
-                write = write with { Seen = local.Seen, CoversHeld = false };
+                write = write with { Seen = local.Seen, Covers = Coverage.Seen };
             }
 
             var store = new PeerRequest.Store(
@@ -157,7 +192,7 @@ internal sealed partial class Coordinator
             // that depends on the value, the owner that decides on it must not have changed either.
             var canMint =
                 attempt < RemintsMax
-                && (ReferenceEquals(request.Cluster, begun) || !request.Options.DependsOnValue)
+                && (ReferenceEquals(request.Cluster, begun) || !request.IsAtomic)
                 && request.Cluster.PositionOfSelf(request.Slot) >= 0 == self >= 0;
             if (written.State == WriteState.Done && written.Higher != default && written.Higher >= local.Newest.Time && canMint)
             {
@@ -208,7 +243,7 @@ internal sealed partial class Coordinator
             request = request with
             {
                 Cluster = newer,
-                Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W, isStrict: request.Options.DependsOnValue),
+                Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W, isStrict: request.IsAtomic),
             };
             var gathering = Begin(request, store);
             var self = newer.PositionOfSelf(request.Slot);
@@ -231,19 +266,19 @@ internal sealed partial class Coordinator
         return (request, written);
     }
 
-    // The condition of a write was checked by the one owner that all conditional writes of the key go to (Router). Under the newer topology
+    // An atomic write was computed by the leader of its slot. Under the newer topology
     // that may be another owner. That owner accepts this write only if it has written nothing meanwhile that this one has not seen; its
     // later writes build on this one.
     private async ValueTask<bool> MayGoOnAsync(CoordinatedWrite request, PeerRequest.Store store, ClusterSnapshot newer)
     {
-        if (!request.Options.DependsOnValue)
+        if (!request.IsAtomic)
         {
             return true;
         }
 
         var (slot, old) = (request.Slot, request.Cluster);
         if (
-            DeciderOf(old, slot) != old.Self
+            Leadership.UsualLeader(old, slot) != old.Self
             || newer.Epoch.Lineage != old.Epoch.Lineage
             || newer.Topology.SinceOf(slot) != old.Epoch.Number + 1
         )
@@ -251,10 +286,10 @@ internal sealed partial class Coordinator
             return false; // other owners may have decided meanwhile, which this node would not know
         }
 
-        var decider = DeciderOf(newer, slot);
-        return decider == newer.Self
+        var leader = Leadership.UsualLeader(newer, slot);
+        return leader == newer.Self
             || await parts.Peers.CallAsync(
-                decider,
+                leader,
                 newer.EpochOf(slot, store.Container.Level),
                 store with
                 {
@@ -265,23 +300,10 @@ internal sealed partial class Coordinator
             ) is PeerReply.Stored;
     }
 
-    private static NodeId DeciderOf(ClusterSnapshot cluster, Slot slot)
-    {
-        foreach (var owner in cluster.Ring.Owners(slot))
-        {
-            if (cluster.IsMember(owner))
-            {
-                return owner;
-            }
-        }
-
-        return default;
-    }
-
     private WriteGathering Begin(CoordinatedWrite request, PeerRequest.Store store) =>
         new(parts, request.Cluster, store, request.Needed, request.Deadline, request.Sloppy ? Shares.StandIn : Shares.Keep)
         {
-            GoesOn = !request.Options.DependsOnValue,
+            GoesOn = !request.IsAtomic,
         };
 
     private static void SendToOthers(CoordinatedWrite request, WriteGathering gathering, int self, PeerReply?[]? answers = null)
@@ -381,7 +403,7 @@ internal sealed partial class Coordinator
                     : Token(
                         request.Cluster,
                         request.Slot,
-                        Presentation.SeenByWriter(local.Result, local.Newest, write.Seen, write.IsLastWrite)
+                        Presentation.SeenByWriter(local.Result, local.Newest, write.Seen, write.Covers == Coverage.All)
                     ),
                 written.Stored,
                 durability
@@ -401,7 +423,8 @@ internal sealed partial class Coordinator
             _ => throw new InvalidOperationException($"a write was decided as {written.State}"),
         };
 
-    private WriteOutcome.NotDone Refused(in LocalWrite local, StoreWrite reason) =>
+    /// <summary>Returns the outcome of a write that this node's copy has refused. <paramref name="reason"/>: that of the store.</summary>
+    public WriteOutcome.NotDone Refused(in LocalWrite local, StoreWrite reason) =>
         local.Refusal switch
         {
             CopyRefusal.TooManySiblings => new WriteOutcome.NotDone(

@@ -19,15 +19,11 @@ namespace Toystore.Node.Requests;
 internal sealed partial class Coordinator(CoordinationParts parts)
 {
     private readonly QuorumReader _reader = new(parts);
-    private readonly KeyLocks _locks = new(parts.Wheel);
 
     private SingleWrites Singles => field ??= new SingleWrites(parts, this);
 
     /// <summary>The reader of keys by quorums.</summary>
     public QuorumReader Reader => _reader;
-
-    /// <summary>The locks of the keys from whose values this node is making new ones.</summary>
-    public KeyLocks Locks => _locks;
 
     /// <summary>True if enough owners of a slot for a strict read can be reached, as far as is known.</summary>
     public bool CanReadStrictly(ClusterSnapshot cluster, Slot slot) =>
@@ -69,7 +65,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     }
 
     /// <summary>
-    /// Writes a key, or deletes it if there is no value. Returns null if the slot has changed and nothing was stored: this node then has
+    /// Writes a key without a condition, or deletes it if there is no value. Returns null if the slot has changed and nothing was stored: this node then has
     /// the newer topology, under which another node may have to coordinate the write. If something was stored already, the write goes on to
     /// the key's current owners.
     /// </summary>
@@ -84,51 +80,28 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     {
         // Step 3 of a PUT (ARCHITECTURE.md): some writes ask the owners first.
         var slot = Slot.Of(key);
-        var quorums = cluster.Ring.QuorumsOf(slot);
-        if (Quorum(options.W ?? quorums.Writes, "W", quorums, cluster) is { } problem)
-        {
-            return new WriteOutcome.Invalid(problem);
-        }
-
-        var seen = default(VersionVector);
-        if (options.Context is { } token)
-        {
-            if (ReadToken(cluster, slot, token, out seen) is { } contextProblem)
-            {
-                return new WriteOutcome.Invalid(contextProblem);
-            }
-        }
-
-        var needed = OwnersNeeded.Of(cluster, slot, options.W);
-        var sloppy = (options.Sloppy ?? true) && !options.DependsOnValue;
-        if (TooFew(cluster, slot, needed, sloppy) is { } refused)
+        if (Check(cluster, slot, options, out var seen, out _) is { } refused)
         {
             return refused;
         }
 
-        var policy = cluster.Topology.PolicyFor(key);
+        var (quorums, needed) = (cluster.Ring.QuorumsOf(slot), OwnersNeeded.Of(cluster, slot, options.W));
+        var (sloppy, policy) = (options.Sloppy ?? true, cluster.Topology.PolicyFor(key));
 
         // A last write to a key with the policy Replace replaces everything, since readers that are shown all values would see the earlier
         // ones beside it. With a context it replaces just what that shows: the retry of an unknown write must not replace anything newer.
         var isLastWrite =
-            (options.Policy ?? policy) == ConflictPolicy.LastWriteWins
-            && (policy != ConflictPolicy.Replace || options.Context is null || options.DependsOnValue);
+            (options.Policy ?? policy) == ConflictPolicy.LastWriteWins && (policy != ConflictPolicy.Replace || options.Context is null);
         var replaces = isLastWrite
             ? policy == ConflictPolicy.Replace
             : (options.Policy ?? policy) == ConflictPolicy.Replace && options.Context is null;
-        var request = new CoordinatedWrite(cluster, key, slot, value, isLastWrite, options, needed, quorums, sloppy, deadline)
-        {
-            Replaces = replaces && !options.DependsOnValue,
-        };
-        if (options.DependsOnValue)
-        {
-            return await WriteConditionallyAsync(request, seen);
-        }
+        var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, sloppy, deadline) { Replaces = replaces };
 
         // A batch goes by the policy of the key to find out what a write replaces.
         if (
             (!replaces || policy == ConflictPolicy.Replace)
-            && await Singles.TryAsync(key, value, seen, replacesAll: isLastWrite || replaces, options, deadline) is { } batched
+            && await Singles.TryAsync(key, value, seen, isLastWrite || replaces ? Coverage.All : Coverage.Seen, options, deadline)
+                is { } batched
         )
         {
             return batched;
@@ -171,7 +144,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             }
         }
 
-        var write = new ClientWrite(value, seen, isLastWrite, options.RequestId, default);
+        var write = new ClientWrite(value, seen, isLastWrite ? Coverage.All : Coverage.Seen, options.RequestId, default);
         var covering = AskedBefore(quorums, options.W);
         var isMoving = cluster.PositionOfSelf(slot) >= 0 && cluster.PositionToRead(slot) < 0; // its own copy then counts as no answer
         if (isLastWrite && covering == 1 && !isMoving)
@@ -194,6 +167,22 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         return await SpreadAsync(request, write);
     }
 
+    /// <summary>
+    /// Returns the outcome of a write whose W or contexts are invalid, or for which too few members can be reached; null if it may begin.
+    /// <paramref name="seen"/>: the versions of its context. <paramref name="since"/>: those of <see cref="Precondition.Unchanged"/>.
+    /// </summary>
+    public WriteOutcome? Check(ClusterSnapshot cluster, Slot slot, WriteOptions options, out VersionVector seen, out VersionVector since)
+    {
+        (seen, since) = (default, default);
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        var problem = Quorum(options.W ?? quorums.Writes, "W", quorums, cluster)
+            ?? (options.Context is { } token ? ReadToken(cluster, slot, token, out seen) : null)
+            ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
+        return problem is not null
+            ? new WriteOutcome.Invalid(problem)
+            : TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: (options.Sloppy ?? true) && !options.DependsOnValue);
+    }
+
     // Reads what there is, and then writes once. An owner's objection to a write that is on its way must not widen what the write replaces:
     // others may have read it, and written, by then.
     private async ValueTask<WriteOutcome?> ReplaceAsync(CoordinatedWrite request, VersionVector seen)
@@ -213,7 +202,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         if (request.Options.RequestId is { } id && Presentation.WrittenBy(id, held) is not null)
         {
             // The retry of a write that is there already, perhaps through another owner. It must not replace what has come beside it since.
-            return await SpreadAsync(request, new ClientWrite(value, seen, IsLastWrite: false, id, default));
+            return await SpreadAsync(request, new ClientWrite(value, seen, Coverage.Seen, id, default));
         }
 
         if (value is null && reading.IsPartial)
@@ -235,7 +224,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         return await SpreadAsync(
             request,
-            new ClientWrite(value, seen.Join(held.Context), IsLastWrite: false, request.Options.RequestId, default) { CoversHeld = true }
+            new ClientWrite(value, seen.Join(held.Context), Coverage.Held, request.Options.RequestId, default)
         );
     }
 
@@ -249,18 +238,13 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     /// <summary>Returns the lengths of the queues of coordinated requests.</summary>
     public IEnumerable<QueueReading> Queues() =>
-        [
-            new("conditional writes", _locks.Count, null),
-            new("keys being healed", _reader.Healing, null),
-            .. parts.Hints.Queues,
-            .. parts.HintStore.Queues(),
-        ];
+        [new("keys being healed", _reader.Healing, null), .. parts.Hints.Queues, .. parts.HintStore.Queues()];
 
     // The number of owners that a last write asks for the last one before it.
     private static int AskedBefore(Quorums quorums, int? w) => Math.Max(quorums.Overlap ? quorums.Covering : 1, w ?? quorums.Writes);
 
-    // True if a later topology is here, under which the request has to start again.
-    private async ValueTask<bool> IsOvertakenAsync(Newer newer, Deadline deadline) =>
+    /// <summary>True if a later topology is here, under which the request has to start again.</summary>
+    public async ValueTask<bool> IsOvertakenAsync(Newer newer, Deadline deadline) =>
         newer.IsThere && await parts.LearnAsync(newer, deadline) is not null;
 
     private ReadOutcome Shown(ClusterSnapshot cluster, Key key, Container container, ReadOptions options, int standIns)
@@ -287,8 +271,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         };
     }
 
-    // Returns the outcome of a write for which too few members can be reached; null if there are enough.
-    private WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy) =>
+    /// <summary>Returns the outcome of a write for which too few members can be reached; null if there are enough.</summary>
+    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy) =>
         needed.Missing(Reachable(cluster, slot)) is > 0 and var missing
         && (sloppy ? CountStandIns(cluster, slot, missing) : 0) is var found
         && found < missing
@@ -364,7 +348,6 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         Key Key,
         Slot Slot,
         Value? Value,
-        bool IsLastWrite,
         WriteOptions Options,
         OwnersNeeded Needed,
         Quorums Quorums,
@@ -380,5 +363,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         /// <summary>True if the write finds out itself what it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
         public bool Replaces { get; init; }
+
+        /// <summary>True if the write depends on what its leader has read.</summary>
+        public bool IsAtomic { get; init; }
     }
 }

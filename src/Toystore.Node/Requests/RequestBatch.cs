@@ -141,7 +141,7 @@ internal sealed class RequestBatch(
         }
 
         // A write that replaces only what its client has seen need not know what other owners hold.
-        var replacesAll = details?.ReplacesAll != false;
+        var replacesAll = details?.Covers != Coverage.Seen;
         var replaces = replacesAll && policy == ConflictPolicy.Replace;
         var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, isDelete);
         if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
@@ -218,8 +218,7 @@ internal sealed class RequestBatch(
             digest = shown.Digest;
         }
 
-        return question == NoQuestion
-            || (_questions![question].Reply is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest);
+        return question == NoQuestion || _questions!.Confirms(question, digest);
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ namespace Toystore.Node.Requests;
 /// <summary>Chooses the node that coordinates a request, and forwards the request to it.</summary>
 internal sealed partial class Router
 {
+    /// <summary>This node as a leader. To be set before the first request.</summary>
+    public ILeader Leader { get; set; } = null!;
+
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome?> RouteWriteAsync(
         ClusterSnapshot snapshot,
@@ -25,17 +28,11 @@ internal sealed partial class Router
         var slot = Slot.Of(key);
         if (options.DependsOnValue)
         {
-            // The step may have used up its time on finding that the owners are away.
-            var stepped = await WriteAtFirstOwnerAsync(snapshot, slot, key, value, options, deadline);
-            return stepped is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
-                ? await coordinator.CountAsync(
-                    snapshot,
-                    key,
-                    options.Update!,
-                    options,
-                    Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time)
-                )
-                : stepped;
+            // The atomic operation may have used up its time on finding that the owners are away.
+            var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
+            return atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
+                ? await Leader.AddToShareAsync(snapshot, key, options, Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time))
+                : atomic;
         }
 
         WriteOutcome? refused = null;
@@ -56,7 +53,7 @@ internal sealed partial class Router
         options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
         && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
-    private static bool IsUnwritable(WriteOutcome outcome) =>
+    private static bool IsUnwritable(WriteOutcome? outcome) =>
         outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
 
     // An owner that answers no reads, since the slot is only moving to it or away from it, can still coordinate them.
@@ -222,11 +219,8 @@ internal sealed partial class Router
         return refused ?? coordinator.Unwritable();
     }
 
-    // Dynamo has no read-modify-write. Here it goes to the first owner that does not refuse connections, whichever node was asked, so that
-    // in a healthy cluster all of them meet at one owner. An owner that merely does not answer, or that was reached and could not hear the
-    // others in time, is not passed over: it may be at work for another client. The next owner might not see that client's write, which is
-    // still on its way, and then both would win.
-    private async ValueTask<WriteOutcome?> WriteAtFirstOwnerAsync(
+    // Dynamo has no read-modify-write. Here it goes to the leader of its slot, whichever node was asked.
+    private async ValueTask<WriteOutcome?> WriteAtLeaderAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -235,42 +229,29 @@ internal sealed partial class Router
         Deadline deadline
     )
     {
+        Func<NodeId, Standing> standingOf = static _ => Standing.Up;
         WriteOutcome? refused = null;
-        for (var owner = 0; owner < snapshot.Ring.Owners(slot).Length && (refused is null || !deadline.HasPassed(parts.Time)); owner++)
+        while (
+            Leadership.Choose(snapshot, slot, OperationKind.Conditional, standingOf).Node is { } leader
+            && (refused is null || !deadline.HasPassed(parts.Time))
+        )
         {
-            var node = snapshot.Ring.Owners(slot)[owner];
-            if (!snapshot.IsMember(node))
+            if (leader == snapshot.Self)
             {
-                continue;
+                return await Leader.WriteAsync(snapshot, key, value, options, deadline);
             }
 
-            var (outcome, mayBeAlive) =
-                node == snapshot.Self
-                    ? (await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline), true)
-                    : await CallToWriteAsync(snapshot, node, key, value, options, deadline);
-            if (mayBeAlive)
+            var (outcome, wasReached) = await AskToWriteAsync(snapshot, leader, key, value, options, deadline);
+            var isDown = outcome == Handover.Stopping || (!wasReached && parts.Peers.Health(leader).State == PeerState.Refusing);
+            if (!isDown && !IsUnwritable(outcome))
             {
                 return outcome;
             }
 
-            refused = outcome;
+            (refused, standingOf) = (outcome, standingOf.With(leader, isDown ? Standing.Down : Standing.Unwritable));
         }
 
-        return refused ?? coordinator.Unwritable();
-    }
-
-    // MayBeAlive: true unless the node refuses connections, or has ended its steps because it stops.
-    private async ValueTask<(WriteOutcome? Outcome, bool MayBeAlive)> CallToWriteAsync(
-        ClusterSnapshot snapshot,
-        NodeId node,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
-    {
-        var (outcome, wasReached) = await AskToWriteAsync(snapshot, node, key, value, options, deadline);
-        return (outcome, outcome != Handover.Stopping && (wasReached || parts.Peers.Health(node).State != PeerState.Refusing));
+        return refused;
     }
 
     // WasReached: true if the node was sent the request. No outcome: the owners have changed, nothing was stored, and this node has the

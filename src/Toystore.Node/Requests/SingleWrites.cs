@@ -17,13 +17,13 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
 
     /// <summary>
     /// Writes or deletes a key, unless the options ask for more than a batch does. Returns null if nothing was done: the key has to be
-    /// written in another way. <paramref name="seen"/> and <paramref name="replacesAll"/>: see <see cref="WriteDetails"/>.
+    /// written in another way. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
     /// </summary>
     public ValueTask<WriteOutcome?> TryAsync(
         Key key,
         Value? value,
         VersionVector seen,
-        bool replacesAll,
+        Coverage covers,
         WriteOptions options,
         Deadline deadline
     )
@@ -32,7 +32,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         // replaces has to read that.
         if (
             !parts.BatchesSingleWrites
-            || (value is null ? !replacesAll && options.Context is null : options.OmitsContext)
+            || (value is null ? covers == Coverage.Seen && options.Context is null : options.OmitsContext)
             || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
             || options is not { W: null, RequestId: null, Sloppy: not false }
             || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
@@ -43,14 +43,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
 
         var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
         var batch = batches.Open(value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites, deadline)!;
-        if (
-            batch.Requests.TryWrite(
-                key,
-                plain.Bytes,
-                plain.ExpiresAt,
-                new WriteDetails(plain.ContentType, seen, replacesAll, value is null)
-            )
-        )
+        if (batch.Requests.TryWrite(key, plain.Bytes, plain.ExpiresAt, new WriteDetails(plain.ContentType, seen, covers, value is null)))
         {
             return EndAsync(batch);
         }

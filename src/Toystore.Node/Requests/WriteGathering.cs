@@ -141,7 +141,7 @@ internal sealed partial class WriteGathering : Gathering
         }
 
         var mayHold = answer is null or PeerReply.Lost or PeerReply.Failed or PeerReply.Refused { Reason: StoreWrite.Failed };
-        _ = SendAsync(owner, _request, mayHold);
+        _ = SendAsync(owner, _request, mayHold, answer is PeerReply.StaleEpoch or PeerReply.TooLow ? answer : null);
     }
 
     /// <summary>
@@ -293,8 +293,8 @@ internal sealed partial class WriteGathering : Gathering
         Signal();
     }
 
-    // `mayHold`: an earlier try may have reached the owner.
-    private async Unawaited SendAsync(int owner, PeerRequest.Store request, bool mayHold = false)
+    // `mayHold`: an earlier try may have reached the owner. `refusal`: the answer to an earlier try, which another would get too.
+    private async Unawaited SendAsync(int owner, PeerRequest.Store request, bool mayHold = false, PeerReply? refusal = null)
     {
         var node = _cluster.Ring.AllOwners(_slot)[owner];
         if (!_cluster.IsMember(node))
@@ -304,7 +304,7 @@ internal sealed partial class WriteGathering : Gathering
             return;
         }
 
-        var reply = await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);
+        var reply = refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);
         if (reply is PeerReply.Lost && !_deadline.HasPassed(_parts.Time))
         {
             mayHold = true;

@@ -59,12 +59,6 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>The form of the command that joins the queue of its slot, if it has another one as well.</summary>
     public Command? Queued { get; init; }
 
-    /// <summary>
-    /// The function that says whether a request is to run as <see cref="Queued"/>, given whether that spares it a wait; null if there is no
-    /// such form.
-    /// </summary>
-    public Func<RespSession, RespRequest, bool, bool>? SuitsQueue { get; init; }
-
     /// <summary>The form of the command for requests that may wait for elements; null if none does.</summary>
     public Command? Waiting { get; init; }
 

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 
@@ -15,9 +13,6 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     private static readonly Reply OnlyStrings = new Reply.Error(
         "ERR Collections, transactions and scripts need a member of the cluster in this process: AddToystore"
     );
-
-    /// <summary>The keys of all steps that are under way outside the queues (<see cref="RespSession.QueuesSteps"/>).</summary>
-    public ConcurrentDictionary<Key, bool> Stepping { get; } = new();
 
     /// <summary>The commands that clients may send.</summary>
     public IEnumerable<Command> All =>
@@ -42,14 +37,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         };
         if (store.RunAnywhereAsync is { } anywhere)
         {
-            return queued with
-            {
-                RunAsync = (session, request) => anywhere(session.Keys, request),
-                IsQueued = false,
-                Queued = queued,
-                SuitsQueue = (session, request, sparesWait) =>
-                    session.ReadsWatched(store, request) || SuitsQueue(session, store, request, sparesWait),
-            };
+            return queued with { RunAsync = (session, request) => anywhere(session.Keys, request), IsQueued = false, Queued = queued };
         }
 
         return store.WaitsFor is null
@@ -60,23 +48,25 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             };
     }
 
-    /// <summary>Runs a command of the store.</summary>
-    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+    /// <inheritdoc cref="FindCommands"/>
+    public CommandRouter? Find(bool writes, out Reply? problem)
+    {
+        var detail = "";
+        var commands = node?.CommandsFor(writes, out detail);
+        problem =
+            commands is not null ? null
+            : node is null ? OnlyStrings
+            : new Reply.Error($"CLUSTERDOWN {detail}");
+        return commands;
+    }
 
-    /// <summary>Runs a job.</summary>
-    public ValueTask<Reply> RunAsync(Job job) => Find(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
-
-    /// <summary>Runs a command of several writes, which a leaving node must not cut in half.</summary>
-    public ValueTask<Reply> RunSeriesAsync(Func<ValueTask<Reply>> series) =>
-        node?.CommandsFor(writes: false, out _)?.Leaving.RunSeriesAsync(series) ?? series();
-
-    private ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, Words request, Func<Words, Words>? translate)
+    private static ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, Words request, Func<Words, Words>? translate)
     {
         try
         {
             var words = (translate?.Invoke(request) ?? request).Kept();
             var user = store.Name is "eval" or "eval_ro" ? session.Caller.UserOfScripts() : null;
-            return RunAsync(
+            return session.Keys.RunAsync(
                 new Job([words])
                 {
                     IsStrict = session.ReadsWatched(store, words),
@@ -89,28 +79,6 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         {
             return new ValueTask<Reply>(problem.Reply);
         }
-    }
-
-    // The queue knows only the cluster's quorums. EXPIRE and DEL of a collection end there anyway, once its owners have said what it is.
-    private bool SuitsQueue(RespSession session, StoreCommand store, RespRequest request, bool sparesWait)
-    {
-        if (session is not { R: null, W: null })
-        {
-            return false;
-        }
-
-        if (!store.IsWrite)
-        {
-            return sparesWait;
-        }
-
-        var isStep = store.IsStep(request);
-        return (!isStep || sparesWait || session.QueuesSteps)
-            && store.KeyFirst == 1
-            && (store.KeyLast == 1 || request.Count == 2)
-            && request.TryKey(1, out var key)
-            && node?.CommandsFor(writes: true, out _) is { } commands
-            && (isStep || sparesWait ? commands.WritesAlike(key) : commands.HoldsCollection(key));
     }
 
     private async ValueTask<Reply> WaitAsync(RespSession session, Command command, RespRequest request)
@@ -138,16 +106,5 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         {
             session.Blocked = null;
         }
-    }
-
-    private CommandRouter? Find(bool writes, out Reply? problem)
-    {
-        var detail = "";
-        var commands = node?.CommandsFor(writes, out detail);
-        problem =
-            commands is not null ? null
-            : node is null ? OnlyStrings
-            : new Reply.Error($"CLUSTERDOWN {detail}");
-        return commands;
     }
 }

@@ -54,10 +54,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             : request.Count switch
             {
                 2 when request.Is(0, "GET"u8) => _get,
-                3 when request.Is(0, "SET"u8) => _set,
+                > 2 when request.Is(0, "SET"u8) && SetStringCommand.IsPlain(request) => _set,
                 4 when request.Is(0, "SETEX"u8) => _setEx,
                 4 when request.Is(0, "PSETEX"u8) => _pSetEx,
-                5 when request.Is(0, "SET"u8) && Expiry.IsWord(request, 3) => _set,
                 > 1 and <= KeysMax + 1 when request.Is(0, "MGET"u8) => _mGet,
                 > 1 and <= KeysMax + 1 when request.Is(0, "EXISTS"u8) => _exists,
                 > 1 and <= DeletesMax + 1 when request.Is(0, "DEL"u8) => _del,

@@ -33,7 +33,9 @@ internal sealed partial class RespConnection
         return (
             command is null ? null
             : Waits(command, request) ? command.Waiting
-            : command.Queued is { } queued && command.SuitsQueue!(session, request, _claims.IsSparedBy(queued, command, request)) ? queued
+            : command.Queued is { } queued
+            && session.Keys.GoesToLeader(command.Store!, request, _claims.IsSparedBy(queued, command, request))
+                ? queued
             : command,
             problem
         );

@@ -180,11 +180,6 @@ internal sealed partial class RespConnection(
         {
             if (isAlone || _claims.Clashes(command, request) || transaction?.Clashes(_claims) == true)
             {
-                if (command is { Writes: true, Queued: not null })
-                {
-                    session.QueuesSteps = true;
-                }
-
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
             }
 

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Node;
+using Toystore.Node.Jobs;
 using Toystore.Node.Publishing;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
@@ -61,7 +62,7 @@ internal sealed class RespDoor : ConnectionHandler
         _commands = new CommandTable([
             .. new ConnectionCommands(_connections, _access, ServerCommands.RedisVersion).All,
             .. new AclCommand(_access, node, () => _commands!).All,
-            .. new TransactionCommands(_owners).All,
+            .. TransactionCommands.All,
             .. _owners.All,
             .. new ScriptCommands(_owners).All,
             .. keyspace.All,
@@ -99,7 +100,7 @@ internal sealed class RespDoor : ConnectionHandler
             connection.LocalEndPoint?.ToString() ?? "?:0",
             caller
         );
-        session.Keys = new SessionKeys(session, _store, _owners, _valueBytesMax, _time);
+        session.Keys = new SessionKeys(session, _store, _owners.Find, _valueBytesMax, _time);
         try
         {
             using var serving = new RespConnection(

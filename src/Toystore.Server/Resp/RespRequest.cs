@@ -17,6 +17,7 @@ internal sealed class RespRequest : Words, IDisposable
     private const int RentedBytesMax = 1 << 20; // the pool would keep larger arrays, too
     private const int SparesMax = 2048;
 
+    private const int SharedBytesMax = 512;
     private static readonly long BytesWithoutRoomMax = MemoryShares.OfProcess.OneRequest;
 
     [ThreadStatic]
@@ -92,6 +93,24 @@ internal sealed class RespRequest : Words, IDisposable
     /// </summary>
     public override ReadOnlyMemory<byte> Take(int index) =>
         _isRented || ValueRoom.IsSmall(this[index].Length) ? this[index].ToArray() : this[index];
+
+    /// <inheritdoc/>
+    /// <remarks>The words of a short request share one copy.</remarks>
+    public override WordList Kept()
+    {
+        if (_length > SharedBytesMax)
+        {
+            return base.Kept();
+        }
+
+        var (bytes, words) = (_bytes[.._length], new ReadOnlyMemory<byte>[Count]);
+        for (int index = 0, start = 0; index < words.Length; start = _ends[index++])
+        {
+            words[index] = bytes.AsMemory(start, _ends[index] - start);
+        }
+
+        return new WordList(words);
+    }
 
     /// <summary>
     /// Notes a problem, unless there is one already. What comes after it is counted but not kept, so that the next request can be read.

@@ -9,7 +9,7 @@ namespace Toystore.Server.Resp;
 /// <summary>The state of a connection: what the client has said of itself, and how it wants to be served.</summary>
 /// <param name="id">The number of the connection.</param>
 /// <param name="first">The caller before any <c>AUTH</c>.</param>
-internal sealed class RespSession(long id, Caller first)
+internal sealed class RespSession(long id, Caller first) : ClientState
 {
     private Dictionary<Key, Task<Reply>>? _watched;
     private IDisposable? _tokenUse;
@@ -29,12 +29,6 @@ internal sealed class RespSession(long id, Caller first)
 
     /// <summary>The version of the client's library; empty if the client does not say.</summary>
     public string LibraryVersion { get; set; } = "";
-
-    /// <summary>The number of owners that must answer a read; null for the cluster's setting.</summary>
-    public int? R { get; set; }
-
-    /// <summary>The number of copies that a write needs; null for the cluster's setting.</summary>
-    public int? W { get; set; }
 
     /// <summary>
     /// The caller before any <c>AUTH</c>, and after a <c>RESET</c>: that of the client's certificate, or one without a name.
@@ -85,18 +79,11 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The keys that the client watches, each with the read of its version. A reply that is no number counts as changed.</summary>
     public Dictionary<Key, Task<Reply>> Watched => _watched ??= [];
 
-    /// <summary>
-    /// True once a write of the client has had to wait for another request of its key. Its steps on strings then join the queues of their
-    /// slots, where those of one key share a quorum read and a write, and none holds up the connection. A step that meets no other is
-    /// cheaper outside.
-    /// </summary>
-    public bool QueuesSteps { get; set; }
-
     /// <summary>True if the client watches any key.</summary>
     public bool IsWatching => _watched is { Count: > 0 };
 
     /// <summary>The keys of the cluster, as this connection reads and writes them.</summary>
-    public IKeys Keys { get; set; } = null!;
+    public SessionKeys Keys { get; set; } = null!;
 
     /// <summary>The memory that the client holds at its own pace.</summary>
     public Backlogs.Backlog Backlog { get; set; } = null!;
@@ -127,13 +114,6 @@ internal sealed class RespSession(long id, Caller first)
     /// <summary>The action that closes the connection, whatever it is doing.</summary>
     public Action Close { get; set; } = static () => { };
 
-    /// <summary>True if the client reads nothing more, so that long requests are given up.</summary>
-    public bool HasLeft
-    {
-        get;
-        set => Volatile.Write(ref field, value);
-    }
-
     /// <summary>True if no more requests are taken, and the connection is to be closed after its last reply.</summary>
     public bool IsEnding
     {
@@ -151,8 +131,8 @@ internal sealed class RespSession(long id, Caller first)
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Job.IsStrict"/>).</summary>
-    public bool ReadsWatched(StoreCommand command, Words request)
+    /// <inheritdoc/>
+    public override bool ReadsWatched(StoreCommand command, Words request)
     {
         if (IsWatching && !command.Writes(request))
         {

@@ -8,14 +8,14 @@ namespace Toystore.Server.Resp;
 /// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their first owner as one job, with the versions that
 /// <c>WATCH</c> has read. Commands of the door, such as <c>PUBLISH</c>, run when that has been stored.
 /// </summary>
-internal sealed class TransactionCommands(OwnerCommands owners)
+internal static class TransactionCommands
 {
     private const int WatchedMax = 10_000;
 
     private static readonly Reply Aborted = new Reply.Error("EXECABORT Transaction discarded because of previous errors.");
     private static readonly Reply TooManyWatched = new Reply.Error($"ERR A connection watches at most {WatchedMax} keys.");
 
-    public IEnumerable<Command> All =>
+    public static IEnumerable<Command> All =>
         [
             Own("multi", 1, (session, _) => new(Begin(session))) with
             {
@@ -90,7 +90,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         read is { IsCompletedSuccessfully: true, Result: Reply.Integer(var version) } ? version : null;
 
     // A key whose version could not be read counts as changed: many clients send EXEC without looking at the reply of WATCH.
-    private async ValueTask<Reply> WatchAsync(RespSession session, RespRequest request)
+    private static async ValueTask<Reply> WatchAsync(RespSession session, RespRequest request)
     {
         if (session.Transaction is not null)
         {
@@ -111,7 +111,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
                 return TooManyWatched;
             }
 
-            var read = problem is null ? owners.RunAsync(Words.Of(NodeCommands.Version, key)).AsTask() : Task.FromResult(problem);
+            var read = problem is null ? session.Keys.RunAsync(Words.Of(NodeCommands.Version, key)).AsTask() : Task.FromResult(problem);
             session.Watched[key] = read;
             problem = await read as Reply.Error;
         }
@@ -119,7 +119,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
         return problem ?? Reply.Ok;
     }
 
-    private async ValueTask<Reply> RunAsync(RespSession session)
+    private static async ValueTask<Reply> RunAsync(RespSession session)
     {
         var (transaction, watched) = End(session);
         if (transaction is not { IsSpoiled: false, Requests: var requests })
@@ -163,7 +163,7 @@ internal sealed class TransactionCommands(OwnerCommands owners)
             User = requests.Any(static each => each.Command.IsScript) ? caller.UserOfScripts() : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };
-        var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await owners.RunAsync(job);
+        var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await session.Keys.RunAsync(job);
         if (ran is not Reply.Array(var stored))
         {
             return ran;

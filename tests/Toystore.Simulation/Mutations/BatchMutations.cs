@@ -11,6 +11,7 @@ internal static class BatchMutations
     private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Writes = "src/Toystore.Node/Requests/BatchedWrites.cs";
+    private const string Replication = "src/Toystore.Node/Requests/Replication.cs";
     private const string Singles = "src/Toystore.Node/Requests/SingleWrites.cs";
     private const string Many = "src/Toystore.Node/PeerService.Many.cs";
     private const string Group = "src/Toystore.Node/Copies/Replica.Group.cs";
@@ -239,12 +240,16 @@ internal static class BatchMutations
             new(
                 "batch-needs-one-owner",
                 "A write of a batch is done as soon as one owner has it.",
-                new Edit(Writes, "stored >= write.Needed", "stored >= (IsPlanted ? 1 : write.Needed)")
+                new Edit(
+                    Replication,
+                    "var quorum = write.Needed.Begin();",
+                    "var quorum = (IsPlanted ? write.Needed with { OfOld = 1 } : write.Needed).Begin();"
+                )
             ),
             new(
                 "batch-reuses-what-is-missed",
                 "The memory of a batch is used again while a write in it is still being brought to an owner that has missed it.",
-                new Edit(Writes, "group = null; BringMissed(", "group = IsPlanted ? group : null; BringMissed(")
+                new Edit(Replication, "return _missed.Count == 0;", "return IsPlanted || _missed.Count == 0;")
             )
             {
                 MayEscape = "a connection has to write again between the owner's failure and its hint: SharedBatchTests has the case",
@@ -253,18 +258,18 @@ internal static class BatchMutations
                 "batch-counts-refusals",
                 "An owner that answers counts as one that has stored the write, whatever it says.",
                 new Edit(
-                    Writes,
-                    "stored += _calls![write.FirstCall + call].Reply is PeerReply.Stored ? 1 : 0;",
-                    "stored += _calls![write.FirstCall + call].Reply is PeerReply.Stored || (IsPlanted && _calls[write.FirstCall + call].Reply is not null) ? 1 : 0;"
+                    Replication,
+                    "PeerReply.Stored => StoreWrite.Done,",
+                    "PeerReply.Stored => StoreWrite.Done, _ when IsPlanted => StoreWrite.Done,"
                 )
             ),
             new(
                 "batch-counts-the-dead",
                 "An owner that is down counts as one that has stored the write, since that is kept for it.",
                 new Edit(
-                    Writes,
-                    "for (var call = 0; call < write.Calls; call++) {",
-                    "for (var call = 0; call < write.Calls; call++) { stored += IsPlanted && _calls![write.FirstCall + call].Reply is PeerReply.Unreachable ? 1 : 0;"
+                    Replication,
+                    "PeerReply.Refused refused => refused.Reason,",
+                    "PeerReply.Refused refused => refused.Reason, PeerReply.Unreachable when IsPlanted => StoreWrite.Done,"
                 )
             ),
             new(
@@ -299,7 +304,7 @@ internal static class BatchMutations
             new(
                 "batch-replaces-its-own-copy-only",
                 "A write of a batch replaces what this node holds, although the other owner holds something else.",
-                new Edit(Writes, "held.Digest == digest", "(held.Digest == digest || IsPlanted)")
+                new Edit(Writes, "questions!.Confirms(write.Question, digest)", "questions!.Confirms(write.Question, digest) || IsPlanted")
             ),
             new(
                 "batch-merge-drops-unseen",
@@ -340,7 +345,11 @@ internal static class BatchMutations
             new(
                 "single-goes-on-as-last-write",
                 "A single write that goes on alone after its batch replaces values that its client has not seen.",
-                new Edit(Writes, "Plain.Details?.ReplacesAll != false", "(IsPlanted || Plain.Details?.ReplacesAll != false)")
+                new Edit(
+                    Writes,
+                    "Plain.Details?.Covers ?? Coverage.All",
+                    "IsPlanted ? Coverage.All : Plain.Details?.Covers ?? Coverage.All"
+                )
             )
             {
                 MayEscape = "another value has to arrive between two mints of a write: ReplaceTests has the case",

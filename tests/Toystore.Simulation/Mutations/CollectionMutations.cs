@@ -6,14 +6,14 @@ namespace Toystore.Simulation.Mutations;
 internal static class CollectionMutations
 {
     private const string Plan = "src/Toystore.Node/Jobs/CommitPlan.cs";
-    private const string Agreed = "src/Toystore.Node/Requests/AgreedReads.cs";
+    private const string Agreed = "src/Toystore.Node/Requests/DigestReads.cs";
     private const string Loader = "src/Toystore.Node/Collections/CollectionLoader.cs";
     private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
-    private const string Round = "src/Toystore.Node/Jobs/Round.cs";
+    private const string Work = "src/Toystore.Node/Jobs/CommandWork.cs";
     private const string Job = "src/Toystore.Node/Jobs/Job.cs";
-    private const string Together = "src/Toystore.Node/Requests/Coordinator.Together.cs";
+    private const string Commit = "src/Toystore.Node/Requests/Commit.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -23,7 +23,7 @@ internal static class CollectionMutations
             new(
                 "head-not-written-again",
                 "An element is added to a collection that exists, and its head stays as it is.",
-                new Edit(Plan, "AddHead(key, old, key.Head!);", "if (!IsPlanted || _elements.Count == 0) { AddHead(key, old, key.Head!); }")
+                new Edit(Plan, "AddHead(key, old, key.Head!);", "if (!IsPlanted || _elements is null) { AddHead(key, old, key.Head!); }")
             ),
             new(
                 "own-elements-trusted",
@@ -51,12 +51,16 @@ internal static class CollectionMutations
             new(
                 "round-opens-unconfirmed",
                 "A round builds on this node's record of a key, whatever digest the other owner has.",
-                new Edit(Agreed, "&& held.Digest == own.Digest", "&& (IsPlanted || held.Digest == own.Digest)")
+                new Edit(Agreed, "questions is null || questions.Confirms(", "questions is null || IsPlanted || questions.Confirms(")
             ),
             new(
                 "failed-round-stays-in-memory",
                 "A collection in memory keeps the changes of a round that could not be stored.",
-                new Edit(Round, "if (!isStored &&", "if (!IsPlanted && !isStored &&")
+                new Edit(
+                    Plan,
+                    "public void Revert(Keyspace keys, bool mayBeStored) {",
+                    "public void Revert(Keyspace keys, bool mayBeStored) { if (IsPlanted) { return; }"
+                )
             ),
             new(
                 "empty-head-dropped",
@@ -85,19 +89,19 @@ internal static class CollectionMutations
                 "A pop is done on any side of a partition, as an add is.",
                 new Edit(
                     Job,
-                    "isStep |= command.IsStep(request);",
-                    "isStep |= command.IsStep(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"));"
+                    "sum.IsStep |= command.IsStep(request);",
+                    "sum.IsStep |= command.IsStep(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"));"
                 )
             ),
             new(
                 "exec-compares-nothing",
                 "A transaction runs although a key that it watches has another version.",
-                new Edit(Round, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
+                new Edit(Work, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
             ),
             new(
                 "records-one-by-one",
                 "The records of a round are written one by one, and not as one batch.",
-                new Edit(Together, "if (cluster.PositionOfSelf(slot) < 0)", "if (IsPlanted || cluster.PositionOfSelf(slot) < 0)")
+                new Edit(Commit, "if (!cluster.Owns(set.Slot))", "if (IsPlanted || !cluster.Owns(set.Slot))")
             ),
             new(
                 "elements-purged-before-floor",

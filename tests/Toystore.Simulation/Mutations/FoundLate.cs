@@ -31,7 +31,7 @@ internal static class FoundLate
         ["changes-take-no-turns"] = 4,
         ["clock-adopts-nothing"] = 23,
         ["condition-checked-by-too-few"] = 383,
-        ["condition-checked-without-lock"] = 35,
+        ["condition-checked-twice-in-a-round"] = 35,
         ["conditional-write-moves-on"] = 259,
         ["copy-from-who-missed-the-move"] = 1_000_323,
         ["copy-of-one-owner"] = 1_000_047,

@@ -25,8 +25,8 @@ internal static class ReplaceMutations
                 "A write that is minted again replaces what has come since its first try, although others may have read that.",
                 new Edit(
                     "src/Toystore.Node/Requests/Coordinator.Spreading.cs",
-                    "Seen = local.Seen, CoversHeld = false",
-                    "Seen = local.Seen, CoversHeld = IsPlanted"
+                    "Seen = local.Seen, Covers = Coverage.Seen",
+                    "Seen = local.Seen, Covers = IsPlanted ? Coverage.Held : Coverage.Seen"
                 )
             )
             {

@@ -16,8 +16,8 @@ internal static class ReplicationMutations
             "A write replaces everything that its coordinator holds, whatever its client has seen.",
             new Edit(
                 Rules,
-                "var seen = write.IsLastWrite || write.CoversHeld ?",
-                "var seen = write.IsLastWrite || write.CoversHeld || IsPlanted ?"
+                "var seen = write.Covers is Coverage.Held or Coverage.All ?",
+                "var seen = write.Covers is Coverage.Held or Coverage.All || IsPlanted ?"
             )
         ),
         new(
@@ -96,7 +96,7 @@ internal static class ReplicationMutations
         new(
             "retried-last-write-not-minted-anew",
             "A last write that is sent again and is there is acknowledged as it is, although another one outdoes it.",
-            new Edit(Rules, "(!write.IsLastWrite || (", "(IsPlanted || !write.IsLastWrite || (")
+            new Edit(Rules, "(write.Covers != Coverage.All || (", "(IsPlanted || write.Covers != Coverage.All || (")
         ),
         new(
             "repeat-not-synced",

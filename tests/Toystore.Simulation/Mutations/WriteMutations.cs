@@ -4,12 +4,13 @@ namespace Toystore.Simulation.Mutations;
 internal static class WriteMutations
 {
     private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
-    private const string Conditional = "src/Toystore.Node/Requests/Coordinator.Conditional.cs";
+    private const string Conditional = "src/Toystore.Node/Jobs/ConditionalWork.cs";
     private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
     private const string Gathering = "src/Toystore.Node/Requests/WriteGathering.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
     private const string Forwarding = "src/Toystore.Node/Requests/Router.Forwarding.cs";
-    private const string Locks = "src/Toystore.Node/Requests/KeyLocks.cs";
+    private const string Queues = "src/Toystore.Node/Jobs/WorkQueues.cs";
+    private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
     private const string Service = "src/Toystore.Node/PeerService.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -71,22 +72,13 @@ internal static class WriteMutations
             )
         ),
         new(
-            "condition-checked-without-lock",
+            "condition-checked-twice-in-a-round",
             "Two conditional writes of a key may both check before either writes.",
-            new Edit(
-                Locks,
-                "        Waiter waiter;\n",
-                "        if (IsPlanted)\n        {\n            return true;\n        }\n\n        Waiter waiter;\n"
-            ),
-            new Edit(
-                Locks,
-                "            var queue = _held[key];",
-                "            if (IsPlanted)\n            {\n                return;\n            }\n\n            var queue = _held[key];"
-            ),
+            new Edit(Queues, "earlier.Key != next.Key", "(IsPlanted || earlier.Key != next.Key)"),
             new Edit( // without it the second one would notice when it writes, and look again
                 Conditional,
-                "{ MadeOf = isRetry ? null : current.Context }",
-                "{ MadeOf = isRetry || IsPlanted ? null : current.Context }"
+                "!isRetry ? Coverage.Read",
+                "!isRetry && !IsPlanted ? Coverage.Read"
             )
         ),
         new(
@@ -94,8 +86,13 @@ internal static class WriteMutations
             "A conditional write reads R owners where R + W > N does not hold.",
             new Edit(
                 Conditional,
-                "var reading = await _reader.ReadAsync(cluster, key, request.Quorums.Strict.Reads, sloppy: false, request.Deadline,",
-                "var reading = await _reader.ReadAsync(cluster, key, IsPlanted ? request.Quorums.Reads : request.Quorums.Strict.Reads, sloppy: false, request.Deadline,"
+                "ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;",
+                "ReadsNeeded => IsPlanted ? Cluster.Ring.QuorumsOf(Slot).Reads : Cluster.Ring.QuorumsOf(Slot).Strict.Reads;"
+            ),
+            new Edit(
+                Digests,
+                "var needed = cluster.Ring.QuorumsOf(slot).Strict.Reads;",
+                "var needed = IsPlanted ? cluster.Ring.QuorumsOf(slot).Reads : cluster.Ring.QuorumsOf(slot).Strict.Reads;"
             )
         ),
         new(
@@ -103,8 +100,8 @@ internal static class WriteMutations
             "A conditional write whose owner did not answer goes to the next one, and then two may win.",
             new Edit(
                 Forwarding,
-                "            if (mayBeAlive)",
-                "            if (mayBeAlive && (!IsPlanted || outcome is not (WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })))"
+                "var isDown = outcome == Handover.Stopping ||",
+                "var isDown = outcome == Handover.Stopping || (IsPlanted && outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }) ||"
             )
         ),
         new(
@@ -112,14 +109,9 @@ internal static class WriteMutations
             "The retry of a conditional write replaces what has come beside it since.",
             new Edit(
                 Conditional,
-                "seen.Join(isRetry ? since : current.Context);",
-                "seen.Join(isRetry && !IsPlanted ? since : current.Context);"
+                "Seen.Join(isRetry ? Since : current.Context);",
+                "Seen.Join(isRetry && !IsPlanted ? Since : current.Context);"
             )
-        ),
-        new(
-            "lock-handed-to-nobody",
-            "The lock of a key is handed to a waiter whose time was up, and nobody gets it any more.",
-            new Edit(Locks, "if (next.Turn.TrySetResult(true))", "if (next.Turn.TrySetResult(true) || IsPlanted)")
         ),
         new(
             "requests-without-bound",

@@ -9,7 +9,7 @@ using Toystore.Simulation.Histories;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <summary>A client of collections: it sends one command at a time, through any node, as the Redis door would hand it on.</summary>
+/// <summary>A client of collections: it sends one command at a time, through any node, as a Redis client does.</summary>
 internal sealed class CollectionClient(int client, IClusterUnderTest cluster, CommandHistory history, Chance chance)
 {
     private static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
@@ -200,5 +200,5 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     }
 
     private Task<Reply?> AskAsync(Job job) =>
-        cluster.AskNodeAsync<Reply?>(_node, async engine => await engine.Commands.RunAsync(job, marksStale: true), null);
+        cluster.AskNodeAsync<Reply?>(_node, async engine => await new RedisSession(cluster, _node).RunAsync(engine, job), null);
 }

@@ -51,6 +51,7 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
             ReadOutcome.NotFound => (Told.Done, null, null),
             WriteOutcome.Done done => (Told.Done, SharedCounter.NumberIn(done.Update?.Value), null),
             Reply.Array([Reply.Integer(var sum)]) => (Told.Done, sum, null),
+            Reply.Integer(var sum) => (Told.Done, sum, null),
             Reply.Error(var text) => (text.StartsWith("UNKNOWN", StringComparison.Ordinal) ? Told.Unknown : Told.NotDone, null, text),
             null or WriteOutcome.Unknown => (Told.Unknown, null, outcome?.ToString()),
             _ => (Told.NotDone, default(long?), outcome.ToString()),
@@ -68,6 +69,10 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
         {
             CountKind.Read => await store.GetAsync(key, Reading),
             CountKind.Add when chance.Hits(0.2) => await store.UpdateAsync(key, new Update.AddFraction(request.Amount), Writing),
+            CountKind.Add when request.Place % 3 == 0 => await new RedisSession(cluster, request.Node).RunAsync(
+                engine,
+                new Job([Words.Of("incrby", key, request.Amount).Kept()])
+            ),
             CountKind.Add or CountKind.AddNothing => await store.UpdateAsync(key, new Update.Add(request.Amount), Writing),
             CountKind.AddInTransaction => await engine.Commands.RunAsync(
                 new Job([Words.Of("incrby", key, request.Amount).Kept()]) { IsTransaction = true }

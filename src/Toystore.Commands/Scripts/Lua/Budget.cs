@@ -21,6 +21,12 @@ internal sealed class Budget(long steps, long bytes)
     private long _steps = steps;
     private long _bytes = bytes;
 
+    /// <summary>True if a run that uses up its work is to be repeated with more, and so ends with <see cref="LongJobException"/>.</summary>
+    public bool IsBrief { get; init; }
+
+    /// <summary>The work that is left.</summary>
+    public long Steps => _steps;
+
     /// <summary>Counts work.</summary>
     /// <exception cref="CommandException">The work is used up. No script can catch this.</exception>
     public void Spend(long count)
@@ -50,10 +56,17 @@ internal sealed class Budget(long steps, long bytes)
     public void Limit(long count) => _steps = Math.Min(_steps, count);
 
     [DoesNotReturn]
-    private void End() =>
-        throw new CommandException(
-            _bytes < 0
-                ? $"ERR The script has used more than {_bytesMax >> 20} MiB of memory. It was ended, and has written nothing."
-                : $"ERR The script has run for more than {_stepsMax} steps. It was ended, and has written nothing."
-        );
+    private void End()
+    {
+        if (_bytes < 0)
+        {
+            throw new CommandException(
+                $"ERR The script has used more than {_bytesMax >> 20} MiB of memory. It was ended, and has written nothing."
+            );
+        }
+
+        throw IsBrief
+            ? new LongJobException()
+            : new CommandException($"ERR The script has run for more than {_stepsMax} steps. It was ended, and has written nothing.");
+    }
 }

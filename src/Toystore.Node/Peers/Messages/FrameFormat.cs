@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 9; // 1 and 2 are released: they do not change any more
+    public const ushort VersionMax = 10; // 1 and 2 are released: they do not change any more
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -65,6 +65,9 @@ internal static class FrameFormat
 
     /// <summary>The first version that has <see cref="PeerRequest.RunJobs.AcceptsStale"/>.</summary>
     public const ushort VersionOfStaleReads = 9;
+
+    /// <summary>The first version in which a <see cref="PeerRequest.Many"/> may have a <see cref="PeerRequest.StoreTogether"/>.</summary>
+    public const ushort VersionOfRounds = 10;
 
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.

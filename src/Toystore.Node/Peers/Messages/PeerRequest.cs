@@ -252,8 +252,9 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Requests about one key each that travel together: <see cref="ReadValue"/>, <see cref="ReadDigest"/>, <see cref="ReadLast"/>, <see
-    /// cref="StorePlain"/> and <see cref="CoordinateWrite"/>. Each is judged by itself. Answered by <see cref="PeerReply.Many"/>.
+    /// Requests that travel together: <see cref="ReadValue"/>, <see cref="ReadDigest"/>, <see cref="ReadLast"/>, <see cref="Store"/>,
+    /// <see cref="StorePlain"/>, <see cref="StoreTogether"/> and <see cref="CoordinateWrite"/>. Each is judged by itself. Answered by
+    /// <see cref="PeerReply.Many"/>.
     /// </summary>
     public sealed record Many(PeerRequest[] Each) : PeerRequest
     {
@@ -301,6 +302,7 @@ internal abstract partial record PeerRequest
                             or FrameType.ReadLast
                             or FrameType.Store
                             or FrameType.StorePlain
+                            or FrameType.StoreTogether
                             or FrameType.CoordinateWrite
                         )
                     || MessageTable.Request(type)!.Read(ref from) is not { } request

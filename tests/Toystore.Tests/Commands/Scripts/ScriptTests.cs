@@ -82,7 +82,7 @@ public sealed class ScriptTests
 
     [Theory]
     [InlineData("for i = 1, 300 do redis.call('set', '{a}' .. i, i) end", 300)]
-    [InlineData("for i = 1, 3000 do redis.call('sadd', '{a}' .. i, i) end", Keyspace.GuessesMax)]
+    [InlineData("for i = 1, 3000 do redis.call('sadd', '{a}' .. i, i) end", Keyspace.GuessesMin)]
     [InlineData("if not redis.call('get', '{a}1') then redis.call('get', '{b}1') end", 1)]
     [InlineData("return redis.call('get', '{a}1') + 1", 1)]
     [InlineData("while not redis.call('get', '{a}1') do end", 1)]
@@ -98,9 +98,9 @@ public sealed class ScriptTests
     public void A_script_that_is_run_again_draws_the_same_key()
     {
         const string Source = "return redis.call('incr', 'key' .. math.random(1e9))";
-        _keys.RestartDraws(7);
+        _keys.BeginJob(7);
         _keys.Open(new OpenKey(Assert.Single(Assert.Throws<KeysNeededException>(() => Eval(Source)).Keys), default));
-        _keys.RestartDraws(7);
+        _keys.BeginJob(7);
         Assert.Equal(Reply.One, Eval(Source));
     }
 

@@ -381,7 +381,7 @@ public sealed class HintStoreTests
     private static Container Single(string text) => Container.Empty.Put(Sibling((ulong)Interlocked.Increment(ref _next), 5, text), default);
 
     private static ClientWrite Put(string text, VersionVector seen = default) =>
-        new(TestCluster.Value(text), seen, IsLastWrite: false, null, default);
+        new(TestCluster.Value(text), seen, Coverage.Seen, null, default);
 
     private static IEnumerable<string> Texts(Container container) =>
         container.Siblings.ToArray().Select(sibling => Encoding.UTF8.GetString(sibling.Value.Span)).Order(StringComparer.Ordinal);

@@ -67,7 +67,7 @@ public sealed class ReplicaTests
                 await (
                     await replica.ApplyWriteAsync(
                         K,
-                        new ClientWrite(null, two.Result.Context, false, null, default),
+                        new ClientWrite(null, two.Result.Context, Coverage.Seen, null, default),
                         Durability.Fsync,
                         new WritePermit()
                     )
@@ -112,7 +112,7 @@ public sealed class ReplicaTests
             async (replica, _, _) =>
             {
                 var first = await replica.ApplyWriteAsync(K, Put("a"), Durability.Fsync, new WritePermit());
-                var made = Put("a, expiring") with { IsLastWrite = true, MadeOf = first.Result.Context };
+                var made = Put("a, expiring") with { Covers = Coverage.Read, Seen = first.Result.Context };
                 await replica.ApplyWriteAsync(K, Put("b", first.Result.Context), Durability.Fsync, new WritePermit());
                 Assert.Equal(CopyRefusal.Changed, (await replica.ApplyWriteAsync(K, made, Durability.Fsync, new WritePermit())).Refusal);
                 Assert.Equal(["b"], Texts((await replica.ReadAsync(K, default)).Container));
@@ -421,7 +421,7 @@ public sealed class ReplicaTests
         Run(
             async (replica, _, mint) =>
             {
-                var write = Put("mine") with { IsLastWrite = true, RequestId = new Guid(1, 1, 1, new byte[8]) };
+                var write = Put("mine") with { Covers = Coverage.All, RequestId = new Guid(1, 1, 1, new byte[8]) };
                 var first = await replica.ApplyWriteAsync(K, write, Durability.Fsync, new WritePermit());
                 await first.Stored;
                 var other = new Dot(
@@ -560,7 +560,7 @@ public sealed class ReplicaTests
         );
 
     private static ClientWrite Put(string text, VersionVector seen = default) =>
-        new(TestCluster.Value(text), seen, IsLastWrite: false, null, default);
+        new(TestCluster.Value(text), seen, Coverage.Seen, null, default);
 
     private static IEnumerable<string> Texts(Container container) =>
         container.Siblings.ToArray().Select(sibling => Encoding.UTF8.GetString(sibling.Value.Span));

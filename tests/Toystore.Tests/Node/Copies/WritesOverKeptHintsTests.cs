@@ -41,7 +41,7 @@ public sealed class WritesOverKeptHintsTests
             {
                 var written = await replica.ApplyWriteAsync(
                     K,
-                    new ClientWrite(TestCluster.Value("mine"), default, IsLastWrite: false, null, default),
+                    new ClientWrite(TestCluster.Value("mine"), default, Coverage.Seen, null, default),
                     Durability.Fsync,
                     new WritePermit()
                 );

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
@@ -118,7 +119,13 @@ public sealed class CounterTests
                 counting.End();
                 await clients;
                 await counting.CheckAsync(minimum: 100);
-                Assert.True(counting.Unknown == 0, $"{counting.Unknown} of {counting.Acknowledged} are unknown, and nothing failed");
+
+                // A write that is under way while its leader changes is unknown if the new leader has written the key meanwhile.
+                var handedOver = cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Store { IsNext: true });
+                Assert.True(
+                    counting.Unknown <= Math.Min(1, handedOver),
+                    $"{counting.Unknown} are unknown, and nothing failed: {counting.LastUnknown}"
+                );
 
                 async Task FollowAsync(Topology newer)
                 {
@@ -139,6 +146,8 @@ public sealed class CounterTests
         public int Acknowledged { get; private set; }
 
         public int Unknown { get; private set; }
+
+        public WriteOutcome? LastUnknown { get; private set; }
 
         public Task BeginAsync(int clients) => Task.WhenAll(Enumerable.Range(0, clients).Select(_ => CountAsync()));
 
@@ -173,7 +182,9 @@ public sealed class CounterTests
 
                 var asking = cluster[node].UpdateAsync(key, new Update.Add(1), Options).AsTask();
                 await Task.WhenAny(asking, cluster.PassAsync(1000)); // of a node that has died there is no answer
-                switch (asking.IsCompleted ? await asking : null)
+                var outcome = asking.IsCompleted ? await asking : null;
+                LastUnknown = outcome as WriteOutcome.Unknown ?? LastUnknown;
+                switch (outcome)
                 {
                     case WriteOutcome.Done:
                         Acknowledged++;

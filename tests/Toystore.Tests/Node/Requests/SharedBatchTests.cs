@@ -299,7 +299,7 @@ public sealed class SharedBatchTests
         TestCluster.Run(new ClusterShape(W: 3), cluster =>
         {
             cluster.Link(0, 2).Believed = isDown ? PeerState.Refusing : PeerState.Suspect;
-            var details = new WriteDetails(null, default, ReplacesAll: false); // so that no owner has to be asked first
+            var details = new WriteDetails(null, default, Coverage.Seen); // so that no owner has to be asked first
             Assert.False(cluster.Nodes[0].Engine.BatchAfter(null).TryWrite("k", "1"u8.ToArray(), details: details));
             return Task.CompletedTask;
         });
@@ -312,7 +312,7 @@ public sealed class SharedBatchTests
         TestCluster.Run(cluster =>
         {
             cluster.Nodes[0].Store.Writable = writable;
-            var details = isDelete ? new WriteDetails(null, default, ReplacesAll: true, IsDelete: true) : null;
+            var details = isDelete ? new WriteDetails(null, default, Coverage.All, IsDelete: true) : null;
             Assert.Equal(isTaken, cluster.Nodes[0].Engine.BatchAfter(null).TryWrite(Keys[0], default, details: details));
             return Task.CompletedTask;
         });

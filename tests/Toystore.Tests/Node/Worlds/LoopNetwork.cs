@@ -84,7 +84,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         return new PeerHealth(state, TimeSpan.FromMilliseconds(1), 0, state == PeerState.Refusing ? "Nothing listens there." : null)
         {
             IsSilent = link.IsSilent,
-            Version = FrameFormat.VersionMax,
+            Version = fabric[self, node].Version,
         };
     }
 

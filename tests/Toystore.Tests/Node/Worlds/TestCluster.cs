@@ -29,6 +29,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
 
     /// <inheritdoc cref="NodeSeams.BatchesSingleWrites"/>
     public bool BatchesSingleWrites { get; init; } = true;
+
+    /// <summary>Changes the seams of each node.</summary>
+    public Func<NodeSeams, NodeSeams> Seams { get; init; } = static seams => seams;
 }
 
 /// <summary>One node of a test, and what it outlives a crash with.</summary>
@@ -291,16 +294,18 @@ internal sealed class TestCluster
         it.Engine = new NodeEngine(
             new NodeSetup(it.Id, _topology),
             _options,
-            new NodeSeams(it.Store, it.Network, it.Clock, new Random((_seed * 1000) + (node * 100) + it.Lives), it.Log)
-            {
-                Events = it.Events,
-                Listeners = it.Listeners,
-                Boot = it.Boot,
-                Loss = it.Loss,
-                FormerStores = it.FormerStores,
-                Meter = node == 0 ? _shape.Meter : null,
-                BatchesSingleWrites = _shape.BatchesSingleWrites,
-            }
+            _shape.Seams(
+                new NodeSeams(it.Store, it.Network, it.Clock, new Random((_seed * 1000) + (node * 100) + it.Lives), it.Log)
+                {
+                    Events = it.Events,
+                    Listeners = it.Listeners,
+                    Boot = it.Boot,
+                    Loss = it.Loss,
+                    FormerStores = it.FormerStores,
+                    Meter = node == 0 ? _shape.Meter : null,
+                    BatchesSingleWrites = _shape.BatchesSingleWrites,
+                }
+            )
         );
         await it.Engine.StartAsync(CancellationToken.None);
         it.IsUp = true;

@@ -2,18 +2,22 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
-namespace Toystore.Server.Resp;
+namespace Toystore.Node.Jobs;
+
+/// <summary>Returns the router of a node's commands; null, with the error to reply, if it takes none now.</summary>
+internal delegate CommandRouter? FindCommands(bool writes, out Reply? problem);
 
 /// <summary>
-/// The keys of the cluster as one connection uses them. Strings are read and written through any owner. Whatever meets a collection
-/// instead goes on to the first owner.
+/// The keys of the cluster as one Redis client uses them. There are two paths (<see cref="GoesToLeader"/>). Plain reads and writes of
+/// strings go through any owner, and on to the leader only if they meet a collection. Everything else is a job for the leader.
 /// </summary>
-internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCommands owners, int valueBytesMax, TimeProvider time) : IKeys
+internal sealed class SessionKeys(ClientState client, IToystore store, FindCommands findCommands, int valueBytesMax, TimeProvider time)
+    : IKeys
 {
     private const int AtOnce = 64;
+    private const int BetweenYields = 16;
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
 
@@ -23,46 +27,72 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     /// <inheritdoc/>
     public int ValueBytesMax => valueBytesMax;
 
+    /// <summary>
+    /// True if a request is a job for the leader of its slot; false if <see cref="StoreCommand.RunAnywhereAsync"/> runs it on these keys.
+    /// <paramref name="followsJobs"/>: true if it would have to wait for earlier jobs of the client, unless it is one itself.
+    /// </summary>
+    public bool GoesToLeader(StoreCommand command, Words request, bool followsJobs = false)
+    {
+        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job.
+        if (command.RunAnywhereAsync is null || client.ReadsWatched(command, request))
+        {
+            return true;
+        }
+
+        // Jobs have the cluster's quorums. With others, an atomic operation reaches the leader as an update.
+        if (client is not { R: null, W: null })
+        {
+            return false;
+        }
+
+        if (!command.IsWrite)
+        {
+            return followsJobs;
+        }
+
+        // DEL of a collection would end at the leader anyway, once its owners have said what it is.
+        return command.KeyFirst == 1
+            && (command.KeyLast == 1 || request.Count == 2)
+            && request.TryKey(1, out var key)
+            && findCommands(writes: true, out _) is { } commands
+            && (followsJobs || !command.IsPlain(request) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
+    }
+
+    /// <summary>Runs a command as a job.</summary>
+    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+
+    /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
+    public ValueTask<Reply> RunAsync(Job job)
+    {
+        job.Client = client;
+        return findCommands(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
+    }
+
     /// <inheritdoc/>
     public ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false) =>
-        ReadAsync(key, session.R is null && !hasRoom ? Read : Read with { R = session.R, HasRoom = hasRoom });
+        ReadAsync(key, client.R is null && !hasRoom ? Read : Read with { R = client.R, HasRoom = hasRoom });
 
     /// <inheritdoc/>
     public ValueTask<(Value? Value, Reply? Problem)> GetForWriteAsync(Key key) =>
-        ReadAsync(key, Read with { R = session.R, RefusesStale = true });
+        ReadAsync(key, Read with { R = client.R, RefusesStale = true });
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply?> SetAsync(Key key, Value? value)
     {
-        var options = session.W is { } w ? Write with { W = w } : Write;
+        var options = client.W is { } w ? Write with { W = w } : Write;
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
         return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null)
-    {
-        var isFirst = owners.Stepping.TryAdd(key, true);
-        if (!isFirst)
+    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null) =>
+        await store.UpdateAsync(key, update, Write with { W = client.W, Precondition = condition }) switch
         {
-            session.QueuesSteps = true;
-        }
-
-        try
-        {
-            return await store.UpdateAsync(key, update, Write with { W = session.W, Precondition = condition }) switch
-            {
-                WriteOutcome.Done done => (done.Update!, null),
-                WriteOutcome.PreconditionFailed => (null, null),
-                var outcome => (null, Errors.Of(outcome, update)),
-            };
-        }
-        finally
-        {
-            _ = isFirst && owners.Stepping.TryRemove(key, out _);
-        }
-    }
+            WriteOutcome.Done done => (done.Update!, null),
+            WriteOutcome.PreconditionFailed => (null, null),
+            var outcome => (null, Errors.Of(outcome, update)),
+        };
 
     /// <inheritdoc/>
     public async ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key)
@@ -73,7 +103,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
             return (KeyLook.Of(value), problem);
         }
 
-        var reply = await owners.RunAsync(Words.Of(NodeCommands.Look, key));
+        var reply = await RunAsync(Words.Of(NodeCommands.Look, key));
         return NodeCommands.LookOf(reply) is { } look ? (look, null) : (default, reply);
     }
 
@@ -83,7 +113,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
         await GetForWriteAsync(key) switch
         {
             (null, null) => Reply.Zero,
-            (_, var problem) when problem == Errors.WrongType => await owners.RunAsync(Words.Of("del", key)),
+            (_, var problem) when problem == Errors.WrongType => await RunAsync(Words.Of("del", key)),
             (_, var problem) when IsUnavailable(problem) => await DeleteUnreadAsync(key),
             _ => await SetAsync(key, null) ?? Reply.One,
         };
@@ -94,13 +124,13 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
         var found = IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
-        if (found != Errors.WrongType && !(IsUnavailable(found) && session is { R: null, W: null })) // rounds have the cluster's quorums
+        if (found != Errors.WrongType && !(IsUnavailable(found) && client is { R: null, W: null })) // rounds have the cluster's quorums
         {
             return problem ?? Reply.Of(result!.IsChanged);
         }
 
         // If the read has failed too, the nearest member may have a collection. Its refusal says less than the first one.
-        var reply = await owners.RunAsync(NodeCommands.ToExpire(key, expire));
+        var reply = await RunAsync(NodeCommands.ToExpire(key, expire));
         return found == Errors.WrongType || reply is Reply.Integer || Errors.IsUnknown(reply) ? reply : problem!;
     }
 
@@ -109,16 +139,28 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     /// The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.
     /// </remarks>
     public ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves) =>
-        owners.RunSeriesAsync(() => CopyOrMoveAsync(from, to, replaces, moves));
+        findCommands(writes: false, out _)?.Leaving.RunSeriesAsync(() => CopyOrMoveAsync(from, to, replaces, moves))
+        ?? CopyOrMoveAsync(from, to, replaces, moves);
 
     /// <inheritdoc/>
     public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
     {
-        var replies = new Reply[count];
-        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (i, _) =>
-            replies[i] = await run(i)
-        );
+        var (replies, taken) = (new Reply[count], 0);
+        await Task.WhenAll(Enumerable.Range(0, Math.Min(count, AtOnce)).Select(_ => RunNextAsync()));
         return replies;
+
+        async Task RunNextAsync()
+        {
+            while (Interlocked.Increment(ref taken) - 1 is var index && index < count)
+            {
+                if (index % BetweenYields == BetweenYields - 1)
+                {
+                    await Task.Yield(); // reads from memory never wait, and this thread serves sockets too
+                }
+
+                replies[index] = await run(index);
+            }
+        }
     }
 
     private static bool IsUnavailable(Reply? problem) =>
@@ -140,7 +182,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     // write on the other side of a partition would show them all again.
     private async ValueTask<Reply> DeleteUnreadAsync(Key key)
     {
-        var dropped = await owners.RunAsync(Words.Of(NodeCommands.Drop, key));
+        var dropped = await RunAsync(Words.Of(NodeCommands.Drop, key));
         var failure = dropped == Reply.One ? null : await SetAsync(key, null);
         return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
     }
@@ -155,7 +197,7 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
 
         if (problem == Errors.WrongType)
         {
-            return await owners.RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+            return await RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
         }
 
         var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
@@ -166,27 +208,25 @@ internal sealed class SessionKeys(RespSession session, IToystore store, OwnerCom
     // write which has come between is not lost.
     private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
     {
-        var found = await owners.RunAsync(Words.Of(NodeCommands.Version, from));
+        var found = await RunAsync(Words.Of(NodeCommands.Version, from));
         if (found is not Reply.Integer(var version))
         {
             return found;
         }
 
-        if (await owners.RunAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
+        if (await RunAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
         {
             return copied;
         }
 
         var delete = Words.Of("del", from).Kept();
-        var ended = await owners.RunAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
+        var ended = await RunAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
         if (ended is Reply.NullArray)
         {
-            ended = await owners.RunAsync(
-                new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true }
-            );
+            ended = await RunAsync(new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true });
             if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
             {
-                return await owners.RunAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
+                return await RunAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
                     ? Errors.MaybeDone($"The new key may lack the last writes of the old one: {text}")
                     : copied;
             }

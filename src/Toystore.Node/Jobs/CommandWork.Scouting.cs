@@ -7,21 +7,17 @@ namespace Toystore.Node.Jobs;
 /// Finds the unnamed keys of later jobs when one job misses some. Each script of a job queue uses a few, and would otherwise have the
 /// round wait for quorum reads of its own.
 /// </content>
-internal sealed partial class Round
+internal sealed partial class CommandWork
 {
     private const int ScoutingsOfJob = 4; // on average; keys that no guess finds would otherwise cost n jobs n * n runs
 
-    private JobBatch[] _batches = [];
     private (long RunsLeft, Deadline Until)? _scouting; // null until a job has missed keys
 
     // Runs a job and those after it on guesses, and undoes them. Returns the keys that they use and that are not open.
-    private IReadOnlyList<Key> Scout(Job first)
+    private IReadOnlyList<Key> Scout(Job first, ulong seed)
     {
-        var all = _batches.SelectMany(static batch => batch.Jobs);
-        var (runsLeft, until) = _scouting ??= (
-            ScoutingsOfJob * all.Count(),
-            Deadline.After(deadline.Remaining(parts.Time) / 4, parts.Time)
-        );
+        var all = Jobs();
+        var (runsLeft, until) = _scouting ??= (ScoutingsOfJob * all.Count(), Deadline.After(_deadline.Remaining(Time) / 4, Time));
         if (runsLeft <= 0 || (!first.IsTransaction && ReferenceEquals(first, all.Last())))
         {
             return [];
@@ -34,7 +30,13 @@ internal sealed partial class Round
             {
                 foreach (var job in all.SkipWhile(job => !ReferenceEquals(job, first)))
                 {
-                    if (runsLeft-- <= 0 || IsFull || until.HasPassed(parts.Time) || !TakePermitOf(job) || Run(job).Reply is null)
+                    if (
+                        runsLeft-- <= 0
+                        || IsFull
+                        || until.HasPassed(Time)
+                        || !TakePermitOf(job)
+                        || Run(job, seed, isBrief: true).Reply is null
+                    )
                     {
                         break;
                     }
@@ -53,6 +55,17 @@ internal sealed partial class Round
             _keys.UndoTo(before);
             _ = _keys.TakeRefusals();
             (_keys.Permit, _scouting) = (permit, (runsLeft, until));
+        }
+    }
+
+    private IEnumerable<Job> Jobs()
+    {
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            foreach (var job in request.Jobs)
+            {
+                yield return job;
+            }
         }
     }
 }

@@ -1,4 +1,4 @@
-namespace Toystore.Node.Access;
+namespace Toystore.Node.Runtime;
 
 /// <summary>Runs work that blocks, or computes for long, on a thread of its own: others read sockets, and must not wait for it.</summary>
 internal static class OwnThread
@@ -11,4 +11,12 @@ internal static class OwnThread
             TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
             TaskScheduler.Default
         );
+
+    /// <inheritdoc cref="RunAsync{T}"/>
+    public static Task RunAsync(Action work) =>
+        RunAsync(() =>
+        {
+            work();
+            return true;
+        });
 }

@@ -1,0 +1,225 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Jobs;
+
+/// <content>
+/// Stores what the jobs have changed: as one set that is whole at each owner that takes it, or as several if it is too large. If that
+/// fails, memory and the replies are taken back.
+/// </content>
+internal sealed partial class CommandWork
+{
+    private const int RecordsMax = 10_000;
+    private const int SetBytesMax = 32 << 20;
+    private const int LeftoversAtOnce = 500; // few, since clients' writes wait behind them
+
+    private static readonly WriteOptions Options = new() { OmitsContext = true };
+    private static readonly WriteOutcome NothingToStore = new WriteOutcome.Done(default, 0, default);
+
+    private static readonly WriteOutcome PartlyStored = new WriteOutcome.Unknown(
+        0,
+        0,
+        "It is too large for one batch, and only a part of it is known to be stored."
+    );
+
+    private static readonly Reply Undone = Errors.Of(
+        ErrorCause.Busy,
+        "A write that ran together with this command could not be stored; this one has changed nothing."
+    );
+
+    private List<(JobRequest Request, int Index, bool HasChanged)>? _uncommitted; // the replies that rest on a change
+    private List<OrderNeededException>? _unsorted;
+    private CommitPlan? _plan;
+    private IEnumerator<PlannedWrite>? _leftovers;
+    private WriteSet? _set; // the one that is being stored
+    private int _stored; // the number of the plan's writes before that set
+
+    /// <inheritdoc/>
+    protected override void Conclude(WriteOutcome? outcome)
+    {
+        NoteDots();
+        outcome = outcome is WriteOutcome.Done || _stored == 0 ? outcome : PartlyStored;
+        if (outcome is WriteOutcome.Done)
+        {
+            Announce(_plan!);
+            return;
+        }
+
+        _plan!.Revert(_keys, mayBeStored: outcome is WriteOutcome.Unknown);
+        foreach (var (request, index, hasChanged) in Enumerable.Reverse(_uncommitted!))
+        {
+            if (outcome is null)
+            {
+                request.Replies.RemoveAt(index);
+            }
+            else
+            {
+                request.Replies[index] = hasChanged ? Errors.Of(outcome) : Undone;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Close(bool hasFailed)
+    {
+        if (_keys is null)
+        {
+            return;
+        }
+
+        _keys.End();
+        foreach (var key in _keys.Keys)
+        {
+            if (hasFailed && key.Changes > 0)
+            {
+                parts.Cache.Remove(key.Key);
+            }
+        }
+
+        _unsorted?.ForEach(Sort);
+    }
+
+    private static List<PlannedWrite> Next(IEnumerator<PlannedWrite> writes, int count)
+    {
+        var next = new List<PlannedWrite>();
+        while (next.Count < count && writes.MoveNext())
+        {
+            next.Add(writes.Current);
+        }
+
+        return next;
+    }
+
+    // Elements that are left when this fails show no more, and are purged once the floor has passed (CollectionTidier).
+    private static async Unawaited RemoveAsync(LeaderParts parts, Slot slot, IEnumerator<PlannedWrite> leftovers)
+    {
+        var coordination = parts.Coordination;
+        using (leftovers)
+        {
+            while (Next(leftovers, LeftoversAtOnce) is { Count: > 0 } some && coordination.Cluster.Now is var cluster && cluster.Owns(slot))
+            {
+                await Task.Yield();
+                var deadline = Deadline.After(coordination.Limits.Timeout, coordination.Time);
+                var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], [.. some.Select(static each => each.Write)], Options)
+                {
+                    IsAtomic = false,
+                    BeginBy = deadline,
+                    Deadline = deadline,
+                };
+                if (await Commit.OfOneAsync(coordination, parts.Coordinator, cluster, set) is not WriteOutcome.Done)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    // Returns the last set of the changes, after it has stored those before it. Returns null if it has concluded the work itself.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<WriteSet?> PlanAsync()
+    {
+        var since = _cluster.Topology.SinceOf(Slot);
+        _plan = new CommitPlan(parts.Cache, parts.Coordination.Random, UnixTime.From(_keys.Now), parts.Floors[Slot], since);
+        _plan.Add(_keys);
+        _leftovers = _plan.Leftovers?.GetEnumerator();
+        if (_leftovers is not null)
+        {
+            _plan.Writes.AddRange(Next(_leftovers, Math.Min(LeftoversAtOnce, RecordsMax - _plan.Writes.Count)));
+        }
+
+        var isKnown = _plan.KnownRecords();
+        while (_stored < _plan.Writes.Count)
+        {
+            _set = NextSet(isKnown);
+            if (_stored + _set.Places.Length == _plan.Writes.Count)
+            {
+                return _set;
+            }
+
+            if (await Commit.OfOneAsync(parts.Coordination, parts.Coordinator, _cluster, _set) is var outcome and not WriteOutcome.Done)
+            {
+                Conclude(outcome);
+                return null;
+            }
+
+            NoteDots();
+            _stored += _set.Places.Length;
+        }
+
+        Conclude(NothingToStore);
+        return null;
+    }
+
+    private WriteSet NextSet(Predicate<Key>? isKnown)
+    {
+        var (all, count, bytes) = (_plan!.Writes, 0, 0L);
+        for (; _stored + count < all.Count && count < RecordsMax && bytes < SetBytesMax; count++)
+        {
+            bytes += all[_stored + count].Key.Length + (all[_stored + count].Write.Value?.Bytes.Length ?? 0);
+        }
+
+        var (places, writes) = (new StoreKey[count], new Copies.ClientWrite[count]);
+        for (var index = 0; index < count; index++)
+        {
+            (places[index], writes[index]) = (all[_stored + index].PlaceIn(Slot), all[_stored + index].Write);
+        }
+
+        var deadline = Deadline.After(parts.Coordination.Limits.TimeoutOf(bytes + (500L * count)), Time);
+        return new WriteSet(places, writes, Options)
+        {
+            IsAtomic = _isAtomic,
+            BeginBy = _stored == 0 ? _deadline : deadline,
+            Deadline = deadline,
+            IsKnown = isKnown,
+        };
+    }
+
+    private void NoteDots()
+    {
+        for (var index = 0; index < _set?.Dots.Length; index++)
+        {
+            _plan!.Writes[_stored + index].Element?.Dot = _set.Dots[index];
+        }
+    }
+
+    private void Announce(CommitPlan plan)
+    {
+        foreach (var (key, cached) in plan.Changed)
+        {
+            if (cached is not null)
+            {
+                parts.Cache.NoteUse(cached);
+            }
+            else if (_keys.IfOpen(key) is StoredKey { Cached: not null })
+            {
+                parts.Cache.Remove(key);
+            }
+
+            parts.Wake(key);
+            if (cached is { Collection.Count: 0 })
+            {
+                parts.Tidier.Note(key);
+            }
+        }
+
+        plan.Messages?.ForEach(parts.Publish);
+        if (_leftovers is not null)
+        {
+            _ = RemoveAsync(parts, Slot, _leftovers);
+        }
+    }
+
+    // The key counts as loading meanwhile, so that its jobs wait and no others do.
+    private void Sort(OrderNeededException needed)
+    {
+        if (needed.Key is StoredKey { Cached: { Loading.IsCompleted: true } cached } && parts.Cache.Find(cached.Key) == cached)
+        {
+            cached.Loading = parts.LongWork.TryRunAsync(() => cached.Collection.OrderOf(needed.Order));
+        }
+    }
+}

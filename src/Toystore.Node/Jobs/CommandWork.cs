@@ -1,0 +1,350 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>
+/// The Redis jobs of one slot in a round. They run one after the other in memory, and what they have changed is stored together. So any
+/// number of them cost one quorum read for each key, and one quorum write.
+/// </summary>
+internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundWork(slot)
+{
+    private const int RequestsMax = 256;
+    private const int ChangedBytesMax = 32 << 20; // later jobs wait for the next round
+    private const int RepliesBytesMax = 4 << 20; // the later jobs of that request do, too
+    private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
+
+    private static readonly Reply TooManyKeys = new Reply.Error(
+        "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
+    );
+
+    private static readonly Reply NoQuorum = Errors.Of(
+        ErrorCause.Unavailable,
+        "Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
+    );
+
+    private static readonly Reply NoThread = Errors.Of(
+        ErrorCause.Busy,
+        "The leader of the slot is busy with other long scripts or commands; nothing was done."
+    );
+
+    private static readonly Reply UnknownUser = Errors.Of(
+        ErrorCause.Busy,
+        "The node that runs the script does not know its user yet, or not any more; nothing was done."
+    );
+
+    private JobRequest? _first;
+    private JobRequest? _last;
+    private int _requests;
+    private ClusterSnapshot _cluster = null!;
+    private Keyspace _keys = null!;
+    private Deadline _deadline;
+    private bool _isAtomic;
+    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
+
+    private TimeProvider Time => parts.Coordination.Time;
+
+    private bool IsFull => _keys.Journal.Count >= RecordsMax / 4 || _keys.ReplacedBytes + _keys.AddedBytes >= ChangedBytesMax;
+
+    /// <summary>Adds a request before the work has begun. Returns false if it has too many.</summary>
+    public bool TryAdd(JobRequest request)
+    {
+        if (_requests++ >= RequestsMax)
+        {
+            return false;
+        }
+
+        _last?.Next = request;
+        (_first, _last) = (_first ?? request, request);
+        Span ??= Spans.Current;
+        return true;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The work has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.</remarks>
+    public override void Open(RoundStart round)
+    {
+        var (since, deadline) = (round.Cluster.Topology.SinceOf(Slot), long.MaxValue);
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            var isTaken =
+                request.Since == since
+                && Time.GetElapsedTime(round.Timestamp, request.Deadline.Timestamp) >= parts.Coordination.Limits.Timeout / 4;
+            request.Jobs = isTaken ? request.Jobs : [];
+            deadline = isTaken ? Math.Min(deadline, request.Deadline.Timestamp) : deadline;
+        }
+
+        (_cluster, _deadline) = (round.Cluster, new Deadline(deadline));
+        _keys = new Keyspace(round.Now, parts.Coordination.Random, parts.Limits) { Until = (deadline, Time) };
+        BeginNamedKeys(round.Reads);
+    }
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public override async ValueTask<WriteSet?> RunAsync()
+    {
+        // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
+        await OpenBegunAsync(OpenedBytesMax / 4);
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            var bytes = 0L;
+            foreach (var job in request.Jobs)
+            {
+                var before = _keys.Journal.Count;
+                if (
+                    IsFull
+                    || bytes >= RepliesBytesMax
+                    || await RunAsync(job, request.Batch) is not { } reply
+                    || !TryKeep(request, job, reply, before, ref bytes)
+                )
+                {
+                    break;
+                }
+            }
+        }
+
+        return _keys.Journal.Count == 0 ? null : await PlanAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override void Answer(Exception? problem)
+    {
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            if (problem is null)
+            {
+                request.Complete(request.Replies);
+            }
+            else
+            {
+                request.Fail(problem);
+            }
+        }
+    }
+
+    // Adds the reply of a job that has run. Returns false, with the job undone, if it has to wait for the next round.
+    private bool TryKeep(JobRequest request, Job job, Reply reply, int before, ref long bytes)
+    {
+        // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are.
+        var isDiskFull = _keys.Journal.Count > before && parts.Coordination.Store.Writable == StoreWrite.Full;
+        if (isDiskFull || (_keys.Journal.Count > before && parts.Coordinator.HasMetFullDisks))
+        {
+            var needsRoom = !_keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
+            if (needsRoom && isDiskFull)
+            {
+                _keys.UndoTo(before);
+                reply = Errors.Of(parts.Coordinator.Unwritable());
+            }
+            else if (needsRoom != (_needsRoom ??= needsRoom))
+            {
+                _keys.UndoTo(before);
+                return false;
+            }
+        }
+
+        // Nothing is popped for a reply that cannot be sent.
+        if ((bytes += JobCodec.SizeBound(reply)) > JobCodec.BytesMax && (request.Replies.Count > 0 || _keys.Journal.Count > before))
+        {
+            _keys.UndoTo(before);
+            if (request.Replies.Count > 0)
+            {
+                return false;
+            }
+
+            reply = JobCodec.TooLarge;
+        }
+
+        var hasChanged = _keys.Journal.Count > before;
+        _isAtomic |= hasChanged && (job.IsStep || _keys.HasStepped);
+        if (_keys.Journal.Count > 0)
+        {
+            (_uncommitted ??= new(1)).Add((request, request.Replies.Count, hasChanged));
+            _keys.JoinLast(kept: 0);
+        }
+
+        request.Replies.Add(reply);
+        return true;
+    }
+
+    // Runs a job, and again whenever it has found keys that are not open. Returns null if it has to wait for a later round.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Reply?> RunAsync(Job job, JobBatch batch)
+    {
+        var acceptsStale = batch.AcceptsStale && job.MayBeStale;
+        var needed =
+            job.IsStep ? Certainty.Strict
+            : job.OnlyWrites ? Certainty.Alone
+            : acceptsStale ? Certainty.Stale
+            : Certainty.Sloppy;
+        if (!TakePermitOf(job))
+        {
+            return UnknownUser;
+        }
+
+        var (seed, openUntil, isLong) = (parts.Coordination.Random.Next(), default(Deadline?), false);
+        for (var runs = 1; ; runs++)
+        {
+            var certainty = acceptsStale && _certainty < Certainty.Sloppy ? CertaintyOf(job) : _certainty;
+            if (certainty < needed || (batch.IsToDeputy && needed == Certainty.Strict))
+            {
+                return NoQuorum;
+            }
+
+            var before = _keys.Journal.Count;
+            var run = isLong ? await RunAsideAsync(job, seed) : Run(job, seed, isBrief: true);
+            if (run.IsLong)
+            {
+                (isLong, runs) = (true, runs - 1);
+                continue;
+            }
+
+            if (_keys.HasStepped && (_certainty < Certainty.Strict || batch.IsToDeputy))
+            {
+                _keys.UndoTo(before);
+                return NoQuorum;
+            }
+
+            if (_keys.TakeRefusals() is { } refusals && run.Reply is not null) // any other job runs again
+            {
+                parts.Refused(job.User!, refusals);
+            }
+
+            if (run.Missing is not { } missing || _unopened?.Overlaps(missing) == true)
+            {
+                return acceptsStale && certainty == Certainty.Stale && run.Reply is not null ? new Reply.Stale(run.Reply) : run.Reply;
+            }
+
+            if (KeysOfOtherSlots(missing) is { Count: > 0 } foreign)
+            {
+                return new Reply.Needs(foreign);
+            }
+
+            if (ExcessOf(missing) is { } excess)
+            {
+                return ReferenceEquals(job, _first!.Jobs.FirstOrDefault()) ? excess : null; // others have opened keys before it
+            }
+
+            // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
+            openUntil ??= Deadline.After(_deadline.Remaining(Time) / 2, Time);
+            var isLate = runs > RunsInAnyCase && openUntil.Value.HasPassed(Time);
+            if (isLate || !await TryOpenAsync(isLong ? missing : missing.Concat(Scout(job, seed)), openUntil.Value))
+            {
+                return _hasLoaded ? null : TooManyKeys;
+            }
+        }
+    }
+
+    private List<Key> KeysOfOtherSlots(IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != Slot)];
+
+    // The lowest certainty of the keys that a job may use, so that a read does not fail for another job's key that is absent here.
+    private Certainty CertaintyOf(Job job)
+    {
+        var lowest = job.MayUseOtherKeys ? _certainty : Certainty.Strict;
+        foreach (var key in job.Keys)
+        {
+            lowest = _keys.IfOpen(key) is StoredKey stored && stored.Certainty < lowest ? stored.Certainty : lowest;
+        }
+
+        return lowest;
+    }
+
+    // Returns false if the job's user is not known here.
+    private bool TakePermitOf(Job job)
+    {
+        var access = _cluster.Topology.Access;
+        _keys.Permit = job.User is { } name && access.Find(name) is { IsOn: true } user ? access.PermitOf(user) : null;
+        return job.User is null || _keys.Permit is not null;
+    }
+
+    private async Task<JobRun> RunAsideAsync(Job job, ulong seed)
+    {
+        var run = new JobRun(NoThread);
+        await parts.LongWork.TryRunAsync(() => run = Run(job, seed, isBrief: false), Deadline.After(_deadline.Remaining(Time) / 2, Time));
+        return run;
+    }
+
+    // `isBrief`: true on a thread that serves sockets, where a job ends as soon as it turns out to be long.
+    private JobRun Run(Job job, ulong seed, bool isBrief)
+    {
+        var before = _keys.Journal.Count;
+        var foreign = job.Foreign.Count == 0 ? [] : ForeignKeysOf(job);
+        try
+        {
+            _keys.BeginJob(seed, isBrief);
+            foreach (var key in foreign)
+            {
+                _keys.Open(key);
+            }
+
+            return HasReserved(job.Keys) ? new JobRun(Errors.ReservedKey) : new JobRun(ReplyOf(job));
+        }
+        catch (KeysNeededException needed)
+        {
+            _keys.UndoTo(before);
+            return HasReserved([.. needed.Keys]) ? new JobRun(Errors.ReservedKey) : new JobRun(null) { Missing = needed.Keys };
+        }
+        catch (OrderNeededException needed)
+        {
+            _keys.UndoTo(before);
+            (_unsorted ??= []).Add(needed);
+            return default;
+        }
+        catch (LongJobException)
+        {
+            _keys.UndoTo(before);
+            _ = _keys.TakeRefusals();
+            return new JobRun(null) { IsLong = true };
+        }
+        finally
+        {
+            foreach (var key in foreign)
+            {
+                _keys.Close(key.Key);
+            }
+        }
+    }
+
+    private OpenKey[] ForeignKeysOf(Job job) =>
+        [
+            .. job
+                .Foreign.Where(given => Slot.Of(given.Key) != Slot)
+                .Select(static given => new OpenKey(given.Key, NodeCommands.ContentOf(given.Dump) ?? default) { IsForeign = true }),
+        ];
+
+    // Returns null if the job asks for a version that the commit has yet to make.
+    private Reply? ReplyOf(Job job)
+    {
+        _keys.Need(job.Keys);
+        if (!job.IsTransaction)
+        {
+            var request = job.Commands[0];
+            return job.Keys is [var key] && NodeCommands.AsksVersion(request) && _keys[key].Changes > 0 ? null : _keys.Run(request);
+        }
+
+        foreach (var watched in job.Watched)
+        {
+            var key = _keys[watched.Key];
+            if (key.Changes > 0 || key.Version != watched.Version)
+            {
+                return Reply.NullArray.Instance;
+            }
+        }
+
+        return _keys.RunAll(job.Commands);
+    }
+
+    // One run of a job. Without a reply it has been undone; if nothing else is set either, it has to wait for a later round.
+    private readonly record struct JobRun(Reply? Reply)
+    {
+        public IReadOnlyList<Key>? Missing { get; init; } // the keys that it needs, and that are not open
+
+        public bool IsLong { get; init; }
+    }
+}

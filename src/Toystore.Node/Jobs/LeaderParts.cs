@@ -1,0 +1,33 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>The parts that a leader's rounds work with.</summary>
+internal sealed record LeaderParts(
+    CoordinationParts Coordination,
+    Coordinator Coordinator,
+    KeyOpener Opener,
+    CollectionCache Cache,
+    CollectionTidier Tidier,
+    SlotFloors Floors,
+    KeyspaceLimits Limits,
+    LongWork LongWork
+)
+{
+    /// <summary>The memory for the keys that one slot has open in a round, in bytes.</summary>
+    public required long OpenBytesMax { get; init; }
+
+    /// <summary>The action that logs the commands which the scripts of a user were refused.</summary>
+    public required Action<string, List<ScriptRefusal>> Refused { get; init; }
+
+    /// <summary>The action that publishes a message of a script.</summary>
+    public required Action<Change.Message> Publish { get; init; }
+
+    /// <summary>The action that wakes the clients who wait for a key.</summary>
+    public Action<Key> Wake { get; init; } = static _ => { };
+}

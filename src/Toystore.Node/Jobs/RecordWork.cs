@@ -1,0 +1,115 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>
+/// A read-modify-write of one record, over HTTP or <see cref="IToystore"/>. Unlike Redis jobs it sees versions, siblings and request ids,
+/// and has its own W, durability and deadline.
+/// </summary>
+internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline)
+    : RoundWork(Slot.Of(key))
+{
+    private static readonly WriteOutcome Late = new WriteOutcome.NotDone(
+        NotDoneReason.Overloaded,
+        "Other atomic operations of its slot were before it, and its time was up."
+    );
+
+    private readonly Completion<WriteOutcome?> _outcome = new();
+    private int _isTaken; // by its round, or by its deadline
+    private bool _isRunning;
+
+    /// <summary>The key.</summary>
+    public Key Key => key;
+
+    /// <summary>The parts of the leader.</summary>
+    protected LeaderParts Parts => parts;
+
+    /// <summary>The topology under which the sender has chosen this node.</summary>
+    protected ClusterSnapshot Cluster => cluster;
+
+    /// <summary>The options of the request.</summary>
+    protected WriteOptions Options => options;
+
+    /// <summary>The deadline of the request.</summary>
+    protected Deadline Deadline => deadline;
+
+    /// <summary>The outcome; null if nothing was stored because the slot or the record has changed.</summary>
+    protected WriteOutcome? Outcome { get; set; }
+
+    /// <summary>The result of an update, which a successful outcome carries.</summary>
+    protected UpdateResult? Result { get; set; }
+
+    /// <summary>Waits in the queue of its slot, until its deadline at most, and returns the <see cref="Outcome"/>.</summary>
+    public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues)
+    {
+        Span = Spans.Current;
+        parts.Coordination.Wheel.Schedule(this, deadline);
+        queues.Add(this);
+        return _outcome.Result;
+    }
+
+    /// <inheritdoc/>
+    public sealed override void Open(RoundStart round)
+    {
+        parts.Coordination.Wheel.Cancel(this);
+        _isRunning = Interlocked.Exchange(ref _isTaken, 1) == 0;
+        if (_isRunning)
+        {
+            BeginRead(round.Reads);
+        }
+    }
+
+    /// <inheritdoc/>
+    public sealed override ValueTask<WriteSet?> RunAsync() =>
+        _isRunning && parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)) ? PlanAsync() : default;
+
+    /// <summary>Returns the outcome of an update that cannot add to the value that it has found.</summary>
+    protected static WriteOutcome.NotDone CannotAdd(NotDoneReason problem) =>
+        new(problem, problem == NotDoneReason.NotANumber ? "The value is not a number." : "The sum would be out of range.");
+
+    /// <summary>Adds the read of the record to those of the round, if that suits.</summary>
+    protected virtual void BeginRead(DigestReads reads) { }
+
+    /// <summary>Reads the record, and returns the write that follows from it. Without one, sets the <see cref="Outcome"/>.</summary>
+    protected abstract ValueTask<WriteSet?> PlanAsync();
+
+    /// <summary>Ends the operation without a write.</summary>
+    protected WriteSet? EndWith(WriteOutcome? outcome)
+    {
+        Conclude(outcome);
+        return null;
+    }
+
+    /// <summary>Returns the set of its write.</summary>
+    protected WriteSet SetOf(in ClientWrite write, bool isAtomic) => WriteSet.Of(key, write, options, isAtomic, deadline);
+
+    /// <inheritdoc/>
+    protected override void Conclude(WriteOutcome? outcome) =>
+        Outcome = outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : outcome;
+
+    /// <inheritdoc/>
+    protected override void Answer(Exception? problem)
+    {
+        if (_isRunning && problem is not null)
+        {
+            _outcome.Fail(problem);
+        }
+        else if (_isRunning)
+        {
+            _outcome.Complete(Outcome);
+        }
+    }
+
+    protected internal override void OnDue()
+    {
+        if (Interlocked.Exchange(ref _isTaken, 1) == 0)
+        {
+            _outcome.Complete(Late, elsewhere: true);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+using System.Runtime.InteropServices;
+using Toystore.Core.Placement;
+using Toystore.Node.Sockets;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Jobs;
+
+/// <summary>
+/// The work that waits at a leader, in a queue for each slot. A slot is in one round at a time, which is all the locking that atomic
+/// operations need. Slots that become ready together share their round. The callers bound the amount of work. Safe to call from any thread.
+/// </summary>
+/// <param name="runRound">Runs a round. Each work calls <see cref="Release"/> when it ends.</param>
+internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
+{
+    private const int SlotsOfRoundMax = 256;
+    private const int RecordsOfSlotMax = 64;
+    private const int SparesMax = 1024;
+
+    private readonly Lock _lock = new(); // guards the fields below, and all queues
+    private readonly Dictionary<Slot, SlotLine> _busy = [];
+    private readonly Stack<SlotLine> _spares = [];
+    private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
+
+    /// <summary>The amount of work that waits or runs.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _busy.Values.Sum(static line => line.Running + line.Waiting.Count);
+            }
+        }
+    }
+
+    /// <summary>Adds jobs to the last work of their slot, or else to new work from <paramref name="create"/>.</summary>
+    public void Add(Slot slot, JobRequest request, Func<Slot, CommandWork> create)
+    {
+        NextRound? begun;
+        lock (_lock)
+        {
+            var line = LineOf(slot, out begun);
+            if (line.Waiting is not [.., CommandWork last] || !last.TryAdd(request))
+            {
+                line.Waiting.Add(last = create(slot));
+                last.TryAdd(request);
+            }
+        }
+
+        Begin(begun);
+    }
+
+    /// <summary>Adds an operation on one record.</summary>
+    public void Add(RecordWork work)
+    {
+        NextRound? begun;
+        lock (_lock)
+        {
+            LineOf(work.Slot, out begun).Waiting.Add(work);
+        }
+
+        Begin(begun);
+    }
+
+    /// <summary>Notes that work of a slot has ended. After the last one, the slot joins the next round or is idle.</summary>
+    public void Release(Slot slot)
+    {
+        NextRound? begun = null;
+        lock (_lock)
+        {
+            var line = _busy[slot];
+            if (--line.Running > 0)
+            {
+                return;
+            }
+
+            if (line.Waiting.Count > 0)
+            {
+                begun = Join(line);
+            }
+            else if (_busy.Remove(slot) && _spares.Count < SparesMax)
+            {
+                _spares.Push(line);
+            }
+        }
+
+        Begin(begun);
+    }
+
+    // Takes the jobs at the head of a queue, or its first operations on different records. A conditional write is the only write of its
+    // key in a round: two would become one record, and the retry of the first would not find its request id.
+    private static void Take(SlotLine line, List<RoundWork> round)
+    {
+        var (waiting, count) = (line.Waiting, 1);
+        while (count < Math.Min(waiting.Count, RecordsOfSlotMax) && IsOfAnotherRecord(waiting, count))
+        {
+            count++;
+        }
+
+        round.AddRange(CollectionsMarshal.AsSpan(waiting)[..count]);
+        waiting.RemoveRange(0, count);
+        line.Running = count;
+    }
+
+    private static bool IsOfAnotherRecord(List<RoundWork> waiting, int index) =>
+        waiting[index] is RecordWork next && waiting.Take(index).All(work => work is RecordWork earlier && earlier.Key != next.Key);
+
+    // Requires the lock. A slot that was idle joins the next round.
+    private SlotLine LineOf(Slot slot, out NextRound? begun)
+    {
+        ref var line = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out var isBusy);
+        line ??= _spares.TryPop(out var spare) ? spare : new SlotLine();
+        begun = isBusy ? null : Join(line);
+        return line;
+    }
+
+    // Requires the lock. Returns the round if it is a new one.
+    private NextRound? Join(SlotLine line)
+    {
+        var context = SocketLoop.IsInRound ? Thread.CurrentThread : SynchronizationContext.Current ?? (object)TaskScheduler.Current;
+        foreach (var round in _forming)
+        {
+            if (round.Context == context && round.Lines.Count < SlotsOfRoundMax)
+            {
+                round.Lines.Add(line);
+                return null;
+            }
+        }
+
+        _forming.Add(new NextRound(context, [line]));
+        return _forming[^1];
+    }
+
+    private void Begin(NextRound? round)
+    {
+        if (round is not null)
+        {
+            _ = BeginAsync(round);
+        }
+    }
+
+    private async Unawaited BeginAsync(NextRound round)
+    {
+        // The slots of all requests that have arrived together join meanwhile.
+        if (SocketLoop.IsInRound)
+        {
+            await SocketLoop.EndOfRound;
+        }
+        else
+        {
+            await Task.Yield();
+        }
+
+        List<RoundWork> all;
+        lock (_lock)
+        {
+            _forming.Remove(round);
+            all = new List<RoundWork>(round.Lines.Count);
+            round.Lines.ForEach(line => Take(line, all));
+        }
+
+        all.ForEach(work => work.Queues = this);
+        runRound(all);
+    }
+
+    private sealed class SlotLine
+    {
+        public List<RoundWork> Waiting { get; } = [];
+
+        public int Running { get; set; }
+    }
+
+    private sealed class NextRound(object context, List<SlotLine> lines)
+    {
+        public object Context => context;
+
+        public List<SlotLine> Lines => lines;
+    }
+}

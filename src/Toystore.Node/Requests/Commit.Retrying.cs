@@ -1,0 +1,64 @@
+using Toystore.Core.Quorum;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+
+namespace Toystore.Node.Requests;
+
+/// <content>
+/// Sets that too few owners have stored. Their records go on one by one, as single writes do: with new dots, to stand-ins, or to the owners
+/// of a newer topology.
+/// </content>
+internal sealed partial class Commit
+{
+    private const int RetriesAtOnce = 256; // links refuse some thousand calls at a time
+
+    private async Task<WriteOutcome?> RetryAsync(Replication replication, Entry entry)
+    {
+        // A disk that is nearly full takes some single records and refuses others. Anti-entropy brings the rest of a set only if an
+        // owner has all of it.
+        var isOneRecord = entry.Set.Places.Length == 1;
+        _ = isOneRecord || await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, parts.Wheel);
+        var (quorum, answers) = (replication.Fold(entry.Sent, entry.OwnOutcome), replication.AnswersTo(entry.Sent));
+        if (Array.Exists(answers, static answer => answer is PeerReply.Refused { Reason: StoreWrite.Full }))
+        {
+            coordinator.NoteFullDisks();
+        }
+
+        return isOneRecord || quorum.Stored > 0 ? await WriteEachAsync(entry, answers)
+            : quorum.State == WriteState.NotDone && entry.OwnOutcome is { } own
+                ? coordinator.Refused(LocalWrite.Refused(CopyRefusal.NotWritable, own), own)
+            : new WriteOutcome.Unknown(
+                entry.Needed.Most,
+                0,
+                "The disk of its leader has not stored it, and no other owner is known to have."
+            );
+    }
+
+    // `answers`: those to the first try; null if there was none, because this node is a stand-in.
+    private async Task<WriteOutcome?> WriteEachAsync(Entry entry, PeerReply?[]? answers)
+    {
+        var (set, outcomes) = (entry.Set, new List<WriteOutcome?>());
+        foreach (var some in Enumerable.Range(0, set.Places.Length).Chunk(RetriesAtOnce))
+        {
+            outcomes.AddRange(await Task.WhenAll(some.Select(WriteAsync)));
+        }
+
+        return
+            outcomes.Count == 1
+            || outcomes.TrueForAll(static each => each is WriteOutcome.Done)
+            || outcomes.TrueForAll(static each => each is WriteOutcome.NotDone)
+            ? outcomes[0]
+            : outcomes.OfType<WriteOutcome.Unknown>().FirstOrDefault()
+                ?? new WriteOutcome.Unknown(entry.Needed.Most, 0, "Only some of its records are known to be stored.");
+
+        Task<WriteOutcome?> WriteAsync(int index)
+        {
+            var before = answers is null
+                ? null
+                : new Coordinator.FirstTry(entry.Local!.Each[index] with { Stored = new(entry.Own) }, answers);
+            return coordinator.WriteRecordAsync(cluster, set, index, entry.Needed, before).AsTask();
+        }
+    }
+}

@@ -1,0 +1,293 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Stores the write sets of many slots with one write to the log, and one message to each peer. Each set succeeds or fails by itself, and
+/// its listener is told as soon as that is decided. A set that has to wait for this node's disk to be read leaves the commit, and one
+/// that too few owners have stored is retried alone. For one use.
+/// </summary>
+internal sealed partial class Commit(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster)
+{
+    private readonly List<Entry> _open = []; // the sets that are undecided, and have not left
+
+    /// <summary>Stores one set by itself, and returns its outcome (see <see cref="ICommitListener.Committed"/>).</summary>
+    public static ValueTask<WriteOutcome?> OfOneAsync(
+        CoordinationParts parts,
+        Coordinator coordinator,
+        ClusterSnapshot cluster,
+        WriteSet set
+    )
+    {
+        var (commit, outcome) = (new Commit(parts, coordinator, cluster), new AwaitedOutcome());
+        commit.Add(set, outcome);
+        commit.Run();
+        return outcome.Result;
+    }
+
+    /// <summary>Adds a set, before <see cref="Run"/>.</summary>
+    public void Add(WriteSet set, ICommitListener listener) =>
+        _open.Add(new Entry(set, listener, OwnersNeeded.Of(cluster, set.Slot, set.Options.W, set.IsAtomic)));
+
+    /// <summary>Begins to store all sets.</summary>
+    public void Run()
+    {
+        // Step 6 of an INCR (ARCHITECTURE.md): this node's copies first, since they give the writes their dots.
+        using (GatheredWrites.Begin())
+        {
+            _open.RemoveAll(entry => !TryWriteHere(entry));
+        }
+
+        if (_open.Count > 0)
+        {
+            _ = ReplicateAsync();
+        }
+    }
+
+    private WriteDurability DurabilityOf(WriteSet set) => set.Options.Durability ?? parts.Limits.Durability;
+
+    // Returns false if the set has ended, or left the commit.
+    private bool TryWriteHere(Entry entry)
+    {
+        try
+        {
+            var set = entry.Set;
+            if (coordinator.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
+            {
+                entry.End(refused);
+                return false;
+            }
+
+            if (!cluster.Owns(set.Slot))
+            {
+                _ = entry.EndAsync(WriteEachAsync(entry, answers: null));
+                return false;
+            }
+
+            // The last write has the permit, so that it is taken only when nothing can refuse the set any more.
+            var (since, permit) = (cluster.Topology.SinceOf(set.Slot), new WritePermit(parts.Time, set.BeginBy));
+            for (var index = 0; index < set.Writes.Length; index++)
+            {
+                set.Writes[index] = set.Writes[index] with { Since = since, Permit = index == set.Writes.Length - 1 ? permit : null };
+            }
+
+            var writing = parts.Replica.ApplyTogetherAsync(set.Places, set.Writes, DurabilityOf(set).ToStore(), set.IsKnown);
+            if (writing.IsCompletedSuccessfully)
+            {
+                return TryTake(entry, writing.Result);
+            }
+
+            _ = WriteLateAsync(entry, writing.AsTask(), permit);
+        }
+        catch (Exception problem)
+        {
+            entry.Fail(problem);
+        }
+
+        return false;
+    }
+
+    private async Unawaited WriteLateAsync(Entry entry, Task<LocalWrites> writing, WritePermit permit)
+    {
+        try
+        {
+            var isLate = !await Alarm.EndsBeforeAsync(writing, entry.Set.BeginBy, parts.Wheel) && permit.TryWithdraw();
+            if (TryTake(entry, isLate ? new LocalWrites([LocalWrite.Refused(CopyRefusal.TooLate)]) : await writing))
+            {
+                var alone = new Commit(parts, coordinator, cluster);
+                alone._open.Add(entry);
+                _ = alone.ReplicateAsync();
+            }
+        }
+        catch (Exception problem)
+        {
+            entry.Fail(problem);
+        }
+    }
+
+    // Ends the set and returns false if this node's copies have refused it.
+    private bool TryTake(Entry entry, LocalWrites local)
+    {
+        if (local.Each[0] is { Refusal: not CopyRefusal.None } refused)
+        {
+            entry.End(
+                refused.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? null : coordinator.Refused(refused, refused.Stored.Result)
+            );
+            return false;
+        }
+
+        entry.Local = local;
+        for (var index = 0; index < local.Each.Length; index++)
+        {
+            entry.Set.Dots[index] = local.Each[index].Newest;
+        }
+
+        return true;
+    }
+
+    private async Unawaited ReplicateAsync()
+    {
+        try
+        {
+            var replication = new Replication(parts, coordinator, cluster, _open.Count);
+            var deadline = Send(replication);
+
+            // Step 7 of an INCR (ARCHITECTURE.md): each answer may decide some of the sets.
+            while (true)
+            {
+                var (underway, now) = (replication.Calls.Underway, parts.Time.GetTimestamp());
+                _open.RemoveAll(entry => TryDecide(replication, entry, mayWait: underway > 0 && now < entry.RetryAt));
+                if (_open.Count == 0)
+                {
+                    break;
+                }
+
+                var due = new Deadline(_open.Min(static entry => entry.RetryAt));
+                await replication.Calls.UntilAsync(due, () => replication.Calls.Underway != underway);
+            }
+
+            await replication.BringMissedAsync(deadline);
+        }
+        catch (Exception problem) when (_open.Count > 0)
+        {
+            _open.ForEach(entry => entry.Fail(problem));
+        }
+    }
+
+    // Returns the latest deadline of the sets.
+    private Deadline Send(Replication replication)
+    {
+        var (latest, now) = (long.MinValue, parts.Time.GetTimestamp());
+        foreach (var entry in _open)
+        {
+            var set = entry.Set;
+            entry.Own = entry.Local!.FinishAsync();
+            entry.Sent = replication.Add(set.Slot, entry.Needed, cluster.Ring.AllOwners(set.Slot).Length > 1 ? ToStore(entry) : null);
+            entry.RetryAt = now + ((set.Deadline.Timestamp - now) / 2); // half of the time is left for the retry
+            latest = Math.Max(latest, set.Deadline.Timestamp);
+            if (!entry.Own.IsCompleted)
+            {
+                replication.Calls.Follow(entry.Own);
+            }
+        }
+
+        replication.Calls.Send(new Deadline(latest));
+        return new Deadline(latest);
+    }
+
+    private PeerRequest ToStore(Entry entry)
+    {
+        var (set, local, durability) = (entry.Set, entry.Local!.Each, DurabilityOf(entry.Set).ToStore());
+        if (local is [{ Result: var only }] && IsPlain(only, set.Slot))
+        {
+            var bytes = new byte[ContainerCodec.SizeOf(only)];
+            ContainerCodec.Write(only, bytes);
+            return new PeerRequest.StorePlain(set.Places[0].Key, bytes, durability);
+        }
+
+        var stores = new PeerRequest.Store[local.Length];
+        for (var index = 0; index < stores.Length; index++)
+        {
+            stores[index] = new(set.Places[index].Key, local[index].Result, durability, TellHigher: false, Completes: false)
+            {
+                Newest = local[index].Newest,
+            };
+        }
+
+        return stores is [var one] ? one : new PeerRequest.StoreTogether(stores);
+    }
+
+    // True if the other owners can store a container as they do plain writes, without decoding it.
+    private bool IsPlain(Container container, Slot slot)
+    {
+        foreach (var owner in cluster.Ring.AllOwners(slot))
+        {
+            if (owner != cluster.Self && !(cluster.IsMember(owner) && BatchCalls.CanReach(parts.Peers.Health(owner))))
+            {
+                return false;
+            }
+        }
+
+        return container
+            is { Level: ClusterLevel.First, Siblings: [{ Kind: <= ValueKind.Tombstone, Value.Length: <= RequestBatch.ValueBytesMax }] };
+    }
+
+    // Returns false if the set has to wait for more answers.
+    private bool TryDecide(Replication replication, Entry entry, bool mayWait)
+    {
+        var quorum = replication.Fold(entry.Sent, entry.OwnOutcome);
+        switch (quorum.State)
+        {
+            case WriteState.Pending when mayWait:
+                return false;
+            case WriteState.Done:
+                replication.NoteDone(entry.Sent);
+                entry.End(new WriteOutcome.Done(ContextOf(entry), quorum.Stored, DurabilityOf(entry.Set)));
+                return true;
+            default:
+                _ = entry.EndAsync(RetryAsync(replication, entry));
+                return true;
+        }
+    }
+
+    private ContextToken ContextOf(Entry entry) =>
+        entry.Set is { Options.OmitsContext: false, Writes: [var write] } && entry.Local!.Each is [var local]
+            ? Coordinator.Token(
+                cluster,
+                entry.Set.Slot,
+                Presentation.SeenByWriter(local.Result, local.Newest, write.Seen, write.Covers == Coverage.All)
+            )
+            : default;
+
+    // One set on its way.
+    private sealed class Entry(WriteSet set, ICommitListener listener, OwnersNeeded needed)
+    {
+        private ICommitListener? _listener = listener; // null once it has been told
+
+        public WriteSet Set => set;
+
+        public OwnersNeeded Needed => needed;
+
+        public LocalWrites? Local { get; set; } // null until this node's copies have taken the set
+
+        public Task<StoreWrite> Own { get; set; } = null!;
+
+        public StoreWrite? OwnOutcome => Own.IsCompleted ? Own.GetAwaiter().GetResult() : null;
+
+        public Replicated Sent { get; set; }
+
+        public long RetryAt { get; set; }
+
+        public void End(WriteOutcome? outcome) => Interlocked.Exchange(ref _listener, null)?.Committed(outcome);
+
+        public void Fail(Exception problem) => Interlocked.Exchange(ref _listener, null)?.Failed(problem);
+
+        public async Unawaited EndAsync(Task<WriteOutcome?> outcome)
+        {
+            try
+            {
+                End(await outcome);
+            }
+            catch (Exception problem)
+            {
+                Fail(problem);
+            }
+        }
+    }
+
+    private sealed class AwaitedOutcome : Completion<WriteOutcome?>, ICommitListener
+    {
+        public void Committed(WriteOutcome? outcome) => Complete(outcome);
+
+        public void Failed(Exception problem) => Fail(problem);
+    }
+}

@@ -1,0 +1,18 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// This node as a leader, as far as <see cref="Router"/> needs it. The leader is in a later layer, since its rounds use this one. Both
+/// methods return null if nothing was stored and the topology has changed: the request then starts again.
+/// </summary>
+internal interface ILeader
+{
+    /// <summary>Runs a conditional write or an update.</summary>
+    ValueTask<WriteOutcome?> WriteAsync(ClusterSnapshot cluster, Key key, Value? value, WriteOptions options, Deadline deadline);
+
+    /// <summary>Adds to this node's share of a counter (<see cref="ConflictPolicy.Counters"/>), without a strict quorum.</summary>
+    ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline);
+}

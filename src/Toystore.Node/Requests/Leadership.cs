@@ -1,0 +1,142 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Chooses the node that runs an operation on a slot. The <em>leader</em> is the slot's first owner that is not known to be out of action.
+/// Every node makes the same choice, so all atomic operations of a slot meet at one owner.
+/// </summary>
+/// <remarks>
+/// An owner that is merely silent may be at work for another client, and the next owner might miss that client's write. So only operations
+/// that merge pass over it, to a <em>fallback</em>, which runs no atomic operation. The caller asks the chosen node. If that refuses, the
+/// caller chooses again, with what the refusal has shown of it.
+/// </remarks>
+internal static class Leadership
+{
+    /// <summary>Returns the node to ask, given what is known of each member.</summary>
+    public static LeaderChoice Choose(ClusterSnapshot cluster, Slot slot, OperationKind kind, Func<NodeId, Standing> standingOf)
+    {
+        var owners = cluster.Ring.Owners(slot);
+        var (choice, full, firstFull) = (default(LeaderChoice), 0, default(NodeId));
+        foreach (var owner in owners)
+        {
+            if (!cluster.IsMember(owner))
+            {
+                continue;
+            }
+
+            var standing = standingOf(owner);
+            if (standing == Standing.Up || (standing == Standing.Silent && kind != OperationKind.Merging))
+            {
+                return choice with { Node = owner };
+            }
+
+            choice = choice with { PassedOver = owner, Why = standing, IsFallback = choice.IsFallback || MayStillLead(standing, kind) };
+            if (choice.IsFallback && kind != OperationKind.Merging)
+            {
+                return choice;
+            }
+
+            if (standing == Standing.Full && full++ == 0)
+            {
+                firstFull = owner;
+            }
+        }
+
+        // Without the last resort, a cluster whose disks are full could not be emptied.
+        return full > owners.Length / 2 ? choice with { Node = firstFull, IsLastResort = true }
+            : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, standingOf), IsFallback = true }
+            : choice;
+    }
+
+    /// <summary>Returns the leader of a slot while all members are up.</summary>
+    public static NodeId UsualLeader(ClusterSnapshot cluster, Slot slot) =>
+        Choose(cluster, slot, OperationKind.Atomic, static _ => Standing.Up).Node!.Value;
+
+    /// <summary>Returns what is known of the members once one of them has refused.</summary>
+    public static Func<NodeId, Standing> With(this Func<NodeId, Standing> standingOf, NodeId node, Standing standing) =>
+        other => other == node ? standing : standingOf(other);
+
+    // A disk may take writes again at any moment, and then two owners run operations for a short while. Conditional writes promise
+    // that this never happens.
+    private static bool MayStillLead(Standing standing, OperationKind kind) =>
+        standing is Standing.Silent or Standing.Declining || (kind == OperationKind.Conditional && standing != Standing.Down);
+
+    // The future owners of a moving slot come before the other members.
+    private static NodeId? StandInOf(ClusterSnapshot cluster, Slot slot, Func<NodeId, Standing> standingOf)
+    {
+        foreach (var owner in cluster.Ring.AllOwners(slot)[cluster.Ring.Owners(slot).Length..])
+        {
+            if (cluster.IsMember(owner) && standingOf(owner) == Standing.Up)
+            {
+                return owner;
+            }
+        }
+
+        foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
+        {
+            if (standingOf(member) == Standing.Up)
+            {
+                return member;
+            }
+        }
+
+        return null;
+    }
+}
+
+/// <summary>The kinds of operations that a leader runs.</summary>
+internal enum OperationKind : byte
+{
+    /// <summary>A read, or a write that merges with concurrent ones, such as <c>HSET</c>.</summary>
+    Merging,
+
+    /// <summary>A Redis command whose write depends on what it reads, such as <c>INCR</c> or a pop.</summary>
+    Atomic,
+
+    /// <summary>A conditional write or an update over HTTP or <see cref="IToystore"/>.</summary>
+    Conditional,
+}
+
+/// <summary>The states of a member, as far as they decide who leads.</summary>
+internal enum Standing : byte
+{
+    /// <summary>Nothing is known against it.</summary>
+    Up,
+
+    /// <summary>It has not answered lately.</summary>
+    Silent,
+
+    /// <summary>It has not taken the operation, but may take those of other nodes.</summary>
+    Declining,
+
+    /// <summary>It refuses connections, was declared dead, or has stopped running operations.</summary>
+    Down,
+
+    /// <summary>Its disk takes no writes.</summary>
+    Unwritable,
+
+    /// <summary>Its disk takes only removals.</summary>
+    Full,
+}
+
+/// <summary>The node that runs an operation, and the reason.</summary>
+internal readonly record struct LeaderChoice
+{
+    /// <summary>The node to ask; null if the operation has to be refused.</summary>
+    public NodeId? Node { get; init; }
+
+    /// <summary>True if an owner before the node may still lead, so that the node must run no atomic operation.</summary>
+    public bool IsFallback { get; init; }
+
+    /// <summary>True if most owners are full, so that a full one runs the operations that only remove.</summary>
+    public bool IsLastResort { get; init; }
+
+    /// <summary>The last owner that was passed over; null if none was.</summary>
+    public NodeId? PassedOver { get; init; }
+
+    /// <summary>The state of that owner.</summary>
+    public Standing Why { get; init; }
+}

@@ -1,0 +1,60 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Storage;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>Writes of different records in one slot. Each owner stores all of them or none.</summary>
+/// <param name="places">The places of the records.</param>
+/// <param name="writes">The write of each. <see cref="Commit"/> completes them in place.</param>
+/// <param name="options">The W and the durability, and whether the outcome has a context.</param>
+internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOptions options)
+{
+    /// <summary>The places of the records.</summary>
+    public StoreKey[] Places => places;
+
+    /// <summary>The write of each record.</summary>
+    public ClientWrite[] Writes => writes;
+
+    /// <summary>The W and the durability, and whether the outcome has a context.</summary>
+    public WriteOptions Options => options;
+
+    /// <summary>The slot of the records.</summary>
+    public Slot Slot => places[0].Slot;
+
+    /// <summary>True if the writes depend on what was read, so that only owners count, and a strict quorum of them.</summary>
+    public required bool IsAtomic { get; init; }
+
+    /// <summary>The deadline after which the writes do not begin, since their client may have been told that they are unknown.</summary>
+    public required Deadline BeginBy { get; init; }
+
+    /// <summary>The deadline of the outcome.</summary>
+    public required Deadline Deadline { get; init; }
+
+    /// <summary>The test whether the collection in this node's memory has the write of a record already; null if none has.</summary>
+    public Predicate<Key>? IsKnown { get; init; }
+
+    /// <summary>The dot that each write has got last; <c>default</c> while it has none.</summary>
+    public Dot[] Dots { get; } = new Dot[places.Length];
+
+    /// <summary>Returns the set of one write that has to end by a deadline.</summary>
+    public static WriteSet Of(Key key, in ClientWrite write, WriteOptions options, bool isAtomic, Deadline deadline) =>
+        new([StoreKey.Data(key)], [write], options)
+        {
+            IsAtomic = isAtomic,
+            BeginBy = deadline,
+            Deadline = deadline,
+        };
+}
+
+/// <summary>The receiver of the outcome of a <see cref="WriteSet"/>. Exactly one method is called, once, on any thread.</summary>
+internal interface ICommitListener
+{
+    /// <summary>Takes the outcome; null if nothing was stored because the slot has changed, or a record that was read.</summary>
+    void Committed(WriteOutcome? outcome);
+
+    /// <summary>Takes the exception of a bug, after which the outcome is unknown.</summary>
+    void Failed(Exception problem);
+}

@@ -1,0 +1,27 @@
+using Toystore.Commands;
+using Toystore.Node;
+using Toystore.Node.Jobs;
+using Toystore.Simulation.Histories;
+
+namespace Toystore.Simulation.Workloads;
+
+/// <summary>The requests of a Redis client at one node, which chooses their path as it does for a connection.</summary>
+internal sealed class RedisSession(IClusterUnderTest cluster, int node) : TimeProvider
+{
+    public override DateTimeOffset GetUtcNow() => cluster.WallClock(node);
+
+    /// <summary>Runs a command or a transaction. An answer without a quorum is marked.</summary>
+    public ValueTask<Reply> RunAsync(NodeEngine engine, Job job)
+    {
+        var (keys, request) = (new SessionKeys(new ClientState(), engine.Store, Find, int.MaxValue, this), job.Commands[0]);
+        return job.IsTransaction || keys.GoesToLeader(request.Command!, request)
+            ? engine.Commands.RunAsync(job, marksStale: true)
+            : request.Command!.RunAnywhereAsync!(keys, request);
+
+        CommandRouter Find(bool writes, out Reply? problem)
+        {
+            problem = null;
+            return engine.Commands;
+        }
+    }
+}
