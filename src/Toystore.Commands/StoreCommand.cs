@@ -64,6 +64,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, TimeSpan?>? WaitsFor { get; init; }
 
+    /// <summary>The function that finds what a request waits for; null if that is an element of any of its keys. Must not throw.</summary>
+    public Func<Words, Awaited>? FindAwaited { get; init; }
+
     /// <summary>
     /// The function that returns the words to run again and again in the place of a request that waits; null for its own.
     /// </summary>
