@@ -214,6 +214,7 @@ internal static class ListCommands
         {
             KeyLast = 2,
             WaitsFor = waits ? request => (endsOf(request), Timeout: request.Timeout(arity - 1)).Timeout : null, // the ends are checked first
+            FindAwaited = static _ => new Awaited([1]),
             AcrossSlotsAsync = (runner, request) => MoveAsync(runner, request, endsOf(request)),
         };
 

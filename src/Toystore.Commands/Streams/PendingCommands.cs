@@ -197,7 +197,11 @@ internal static class PendingCommands
                 group.See(consumer, nowMs);
             }
 
-            var deliveries = Deliveries >= 0 ? Deliveries : (pending?.Deliveries ?? 1) + (ReturnsIds ? 0 : 1);
+            var before = pending?.Deliveries ?? 1;
+            var deliveries =
+                Deliveries >= 0 ? Deliveries
+                : ReturnsIds ? before
+                : PendingEntry.OneMore(before);
             group.Put(new PendingEntry(id, consumer, DeliveredAtMs < 0 ? nowMs : Math.Min(DeliveredAtMs, nowMs), deliveries));
             Claimed.AddRange(ReturnsIds ? [id.ToReply()] : entries.Select(group.Stream.ReplyOf));
             return true;

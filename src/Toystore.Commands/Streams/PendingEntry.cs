@@ -26,6 +26,9 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
         );
     }
 
+    /// <summary>Returns a number of deliveries plus one. The largest number stays, which an import or <c>RETRYCOUNT</c> can set.</summary>
+    public static long OneMore(long deliveries) => deliveries == long.MaxValue ? deliveries : deliveries + 1;
+
     /// <summary>Returns the stored form, with a name that begins with the prefix of a group's pending entries.</summary>
     public Element ToElement(ReadOnlySpan<byte> prefix) =>
         new([.. prefix, .. Id.Stored], [.. StoredBytes.Of(DeliveredAtMs), .. StoredBytes.Of(Deliveries), .. StoredBytes.Counted(Consumer)]);

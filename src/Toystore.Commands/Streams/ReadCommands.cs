@@ -22,6 +22,42 @@ internal static class ReadCommands
             },
         ];
 
+    /// <summary>
+    /// Reads streams of several slots one after the other, until the reply exceeds a limit. All streams of a group are checked before the
+    /// first delivers. If one fails all the same, the reply is what the others have delivered.
+    /// </summary>
+    public static async ValueTask<Reply> InTurnAsync(ICommandRunner runner, Words request, ReplyLimit limit)
+    {
+        var options = ReadOptions.Of(request);
+        foreach (var key in options.Group > 0 ? options.Keys : [])
+        {
+            if (await runner.RunAsync(Words.Of(LastId, request[key], request[options.Group])) is Reply.Error problem)
+            {
+                return problem;
+            }
+
+            options.IdOf(request, key);
+        }
+
+        var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
+        foreach (var key in options.Keys)
+        {
+            var one = new WordList([.. beginning, request[key], request[key + options.Streams]]);
+            switch (limit.IsExceeded ? limit.Refusal : limit.Count(await runner.RunAsync(one)))
+            {
+                case Reply.Either(_, Reply.Map(var keyAndEntries)):
+                    found.AddRange(keyAndEntries);
+                    break;
+                case Reply.Error problem:
+                    return options.Group > 0 && found.Count > 0 ? ReplyOf(found) : problem;
+                default:
+                    break; // nothing is new in this stream
+            }
+        }
+
+        return ReplyOf(found);
+    }
+
     private static StoreCommand OfSeveral(StoreCommand command) =>
         command with
         {
@@ -29,8 +65,25 @@ internal static class ReadCommands
             KeyLast = 0,
             FindKeys = ReadOptions.KeysOf,
             WaitsFor = static request => ReadOptions.Of(request).Wait,
-            AcrossSlotsAsync = InTurnAsync,
+            FindAwaited = AwaitedBy,
+            AcrossSlotsAsync = static (runner, request) => InTurnAsync(runner, request, new ReplyLimit()),
         };
+
+    // A consumer that asks for its pending entries, or gives a wrong ID, has its reply at once.
+    private static Awaited AwaitedBy(Words request)
+    {
+        try
+        {
+            var options = ReadOptions.Of(request);
+            return options.Group == 0 ? new Awaited(options.Keys)
+                : options.Keys.All(key => options.IdOf(request, key) is null) ? new Awaited(options.Keys, request.Text(options.Group))
+                : new Awaited([]);
+        }
+        catch (CommandException)
+        {
+            return new Awaited([]);
+        }
+    }
 
     private static Reply Read(Keyspace keys, Words request)
     {
@@ -103,7 +156,7 @@ internal static class ReadCommands
             if (group.Stream.Between(pending.Id, pending.Id).Take() is { Count: > 0 } entries)
             {
                 replies.AddRange(entries.Select(group.Stream.ReplyOf));
-                group.Put(pending with { DeliveredAtMs = nowMs, Deliveries = pending.Deliveries + 1 });
+                group.Put(pending with { DeliveredAtMs = nowMs, Deliveries = PendingEntry.OneMore(pending.Deliveries) });
             }
             else
             {
@@ -131,39 +184,5 @@ internal static class ReadCommands
         }
 
         return new WordList(words);
-    }
-
-    // All streams of a group are checked before the first delivers. If one fails all the same, what the others delivered is the reply.
-    private static async ValueTask<Reply> InTurnAsync(ICommandRunner runner, Words request)
-    {
-        var options = ReadOptions.Of(request);
-        foreach (var key in options.Group > 0 ? options.Keys : [])
-        {
-            if (await runner.RunAsync(Words.Of(LastId, request[key], request[options.Group])) is Reply.Error problem)
-            {
-                return problem;
-            }
-
-            options.IdOf(request, key);
-        }
-
-        var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
-        var limit = new ReplyLimit();
-        foreach (var key in options.Keys)
-        {
-            var one = new WordList([.. beginning, request[key], request[key + options.Streams]]);
-            switch (limit.IsExceeded ? limit.Refusal : limit.Count(await runner.RunAsync(one)))
-            {
-                case Reply.Either(_, Reply.Map(var keyAndEntries)):
-                    found.AddRange(keyAndEntries);
-                    break;
-                case Reply.Error problem:
-                    return options.Group > 0 && found.Count > 0 ? ReplyOf(found) : problem;
-                default:
-                    break; // nothing is new in this stream
-            }
-        }
-
-        return ReplyOf(found);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Toystore.Commands;
+using Toystore.Commands.Streams;
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Runtime;
@@ -170,6 +171,32 @@ public sealed partial class CommandLimitTests
         Assert.InRange(reads, 3, 16);
     }
 
+    [Fact]
+    public async Task A_read_of_streams_in_several_slots_ends_at_the_limit()
+    {
+        var runner = new CountingRunner(_keys);
+        AssertError(
+            TooLarge,
+            await ReadCommands.InTurnAsync(runner, WordsOf("xread streams <stream>*100 <0>*100"), new ReplyLimit(1 << 20))
+        );
+        Assert.Equal(3, runner.Requests); // each reply takes 490 KB
+    }
+
+    [Fact]
+    public async Task A_group_that_reads_streams_in_several_slots_gets_what_was_delivered_before_the_limit()
+    {
+        foreach (var key in Enumerable.Range(0, 5))
+        {
+            Run($"xadd {key} 1-1 <a b>*5000");
+            Run($"xgroup create {key} g 0");
+        }
+
+        var request = WordsOf("xreadgroup group g c streams 0 1 2 3 4 > > > > >");
+        var reply = await ReadCommands.InTurnAsync(new CountingRunner(_keys), request, new ReplyLimit(1 << 20));
+        Assert.Equal(3, Assert.IsType<Reply.Array>(Assert.IsType<Reply.Either>(reply).InVersion2).Items.Count);
+        Assert.Equal("11100", string.Concat(Enumerable.Range(0, 5).Select(key => Asking.Text(Run($"xpending {key} g"))[1])));
+    }
+
     private static void AssertError(string beginning, Reply reply) =>
         Assert.StartsWith(beginning, Assert.IsType<Reply.Error>(reply).Text, StringComparison.Ordinal);
 
@@ -186,6 +213,17 @@ public sealed partial class CommandLimitTests
     private static partial Regex Repetition();
 
     private Reply Run(string request) => _keys.Run(WordsOf(request));
+
+    private sealed class CountingRunner(Keyspace keys) : ICommandRunner
+    {
+        public int Requests { get; private set; }
+
+        public ValueTask<Reply> RunAsync(Words request)
+        {
+            Requests++;
+            return new(keys.Run(request));
+        }
+    }
 
     // Once it races, a tenth of a second passes whenever somebody looks.
     private sealed class RacingTime : TimeProvider

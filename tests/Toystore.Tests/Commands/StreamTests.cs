@@ -31,6 +31,20 @@ public sealed class StreamTests
         static string Number(long number) => $"{number:X16}";
     }
 
+    [Theory]
+    [InlineData("xclaim s g c 0 1-1")]
+    [InlineData("xautoclaim s g c 0 0")]
+    [InlineData("xreadgroup group g c streams s 0")]
+    public void The_number_of_deliveries_stops_at_the_largest(string delivery)
+    {
+        var side = new Side("xadd s 1-1 a b", "xgroup create s g 0", $"xclaim s g c 0 1-1 force retrycount {long.MaxValue - 1}");
+        for (var count = 0; count < 2; count++)
+        {
+            side.Run(delivery);
+            Assert.Equal($"[[1-1 c 0 {long.MaxValue}]]", side.Run("xpending s g - + 1"));
+        }
+    }
+
     [Fact]
     public void An_ID_from_the_clock_goes_on_from_the_last_if_the_clock_is_behind()
     {
