@@ -8,27 +8,31 @@ namespace Toystore.Node.Jobs;
 /// <content>Blocking commands, at the leader of their slot.</content>
 internal sealed partial class JobRunner
 {
-    private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // then the client's node looks whether the client is still there
+    private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // the next poll finds a new leader, or a write that went elsewhere
 
-    // Holds the reply back while the key has the version that the asking node knows. A wait takes nothing, so that an element is never
-    // popped for a client that has left.
+    // Answers a long poll (BlockedClients): holds the reply back while the key has the version that the asking node knows. A poll takes
+    // nothing, so an element is never popped for a client that has left.
     private async ValueTask<IReadOnlyList<Reply>> AwaitAsync(Slot slot, Key key, Words words, Request request)
     {
         var waiter = _waiters.Enter(key);
         try
         {
             var replies = await EnqueueAsync(slot, request);
-            var until = Deadline.After(
-                TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2)),
-                _coordination.Time
-            );
-            return
-                replies is [Reply.Integer(var version)]
-                && words.TryInteger(2, out var known)
-                && known == version
-                && await Alarm.EndsBeforeAsync(waiter.Task, until, _coordination.Wheel)
-                ? await EnqueueAsync(slot, request)
-                : replies;
+            var hasVersion = words.TryInteger(2, out var known);
+            if (replies is [Reply.Integer(var version)] && hasVersion && known == version)
+            {
+                var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2));
+                await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, _coordination.Time), _coordination.Wheel);
+                await Task.Yield(); // so that no pop begins inside the round that has woken the poll
+            }
+            else if (replies.Count > 0)
+            {
+                return replies;
+            }
+
+            // Any other number tells of a change. Reading the new version would delay the pop, and a round has none for a key that it has
+            // changed itself, so a busy key could put the reply off again and again. The next poll fetches the version.
+            return waiter.Task.IsCompleted ? [Reply.Of(~known)] : replies;
         }
         finally
         {

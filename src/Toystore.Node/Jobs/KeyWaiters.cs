@@ -3,7 +3,7 @@ using Toystore.Core;
 namespace Toystore.Node.Jobs;
 
 /// <summary>
-/// The requests that wait at this node for a key to change, in the order in which they came. Safe to call from any thread.
+/// The long polls that wait at this leader for a key to change, one from each node with blocked clients. Safe to call from any thread.
 /// </summary>
 internal sealed class KeyWaiters
 {
@@ -13,7 +13,7 @@ internal sealed class KeyWaiters
     /// <summary>Begins to wait. The caller has to <see cref="Leave"/> in the end.</summary>
     public TaskCompletionSource Enter(Key key)
     {
-        var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var waiter = new TaskCompletionSource();
         lock (_lock)
         {
             (_waiting.GetValueOrDefault(key) ?? (_waiting[key] = [])).Add(waiter);
@@ -34,15 +34,15 @@ internal sealed class KeyWaiters
         }
     }
 
-    /// <summary>Wakes all who wait for a key.</summary>
+    /// <summary>Wakes the polls of a key, which may continue on the caller's thread.</summary>
     public void Wake(Key key)
     {
+        List<TaskCompletionSource>? waiters;
         lock (_lock)
         {
-            if (_waiting.Remove(key, out var waiters))
-            {
-                waiters.ForEach(static waiter => waiter.TrySetResult());
-            }
+            _waiting.Remove(key, out waiters);
         }
+
+        waiters?.ForEach(static waiter => waiter.SetResult());
     }
 }

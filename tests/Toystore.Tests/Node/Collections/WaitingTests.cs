@@ -1,0 +1,286 @@
+using Toystore.Commands;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
+using static Toystore.Tests.Node.Collections.ThreeOwners;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Blocking commands: who is woken, in which order, and at what cost. Clients wait at the second owner unless noted.</summary>
+public sealed class WaitingTests
+{
+    private const int Moment = 100; // in milliseconds; far less than a poll lasts
+
+    [Theory]
+    [InlineData("blpop {t} 0", "rpush {t} x")]
+    [InlineData("brpop {t}a {t} 0", "rpush {t} x")]
+    [InlineData("blpop elsewhere {t} 0", "rpush {t} x")]
+    [InlineData("blmove {t} {t}to left left 0", "rpush {t} x")]
+    [InlineData("brpoplpush {t} elsewhere 0", "rpush {t} x")]
+    [InlineData("blmpop 0 2 {t}a {t} left", "rpush {t} x")]
+    [InlineData("bzpopmin {t} 0", "zadd {t} 1 x")]
+    [InlineData("bzmpop 0 1 {t} max", "zadd {t} 1 x")]
+    [InlineData("xreadgroup group g c block 0 streams {t}s >", "xadd {t}s * a b")]
+    public void Each_item_goes_to_the_longest_waiting_client_at_a_cost_that_does_not_grow_with_their_number(string wait, string push) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "xgroup create {t}s g $ mkstream");
+                var clients = await BlockAsync(cluster, owners[1], wait, 100);
+                for (var served = 1; served <= 3; served++)
+                {
+                    var before = cluster.Nodes[owners[1]].Engine.Requests;
+                    await PushAsync(cluster, owners[2], push);
+                    Assert.Equal(Enumerable.Range(0, served), Answered(clients));
+                    Assert.InRange(cluster.Nodes[owners[1]].Engine.Requests - before, 1, 4);
+                }
+            }
+        );
+
+    [Theory]
+    [InlineData("blpop {t} 0")]
+    [InlineData("xread block 0 streams {t} $")]
+    public void Idle_clients_cost_one_poll_a_second_for_all_of_them(string wait) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var clients = await BlockAsync(cluster, owners[1], wait, 100);
+                var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
+                var before = cluster.Nodes[owners[1]].Engine.Requests;
+                await cluster.PassAsync(20_000);
+                Assert.InRange(messages.Count, 1, 30);
+                Assert.InRange(cluster.Nodes[owners[1]].Engine.Requests - before, 0, 4);
+                Assert.Empty(Answered(clients));
+            }
+        );
+
+    [Fact]
+    public void Many_items_go_to_as_many_clients_in_order_and_in_few_round_trips() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var clients = await BlockAsync(cluster, owners[1], "blpop {t} 0", 300);
+                var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
+                await PushAsync(cluster, owners[2], $"rpush {{t}} {Members(200)}");
+                Assert.Equal(Enumerable.Range(0, 200), Answered(clients));
+                Assert.Equal(Enumerable.Range(0, 200).Select(static item => $"[{{t}} {item}]"), await TextsAsync(clients[..200]));
+                Assert.InRange(messages.Count, 1, 60);
+            }
+        );
+
+    [Fact]
+    public void A_client_that_arrives_right_after_a_push_does_not_overtake_one_that_waits() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var first = await BlockAsync(cluster, owners[1], "blpop {t} 0");
+                cluster.Link(owners[1], owners[0]).Hold();
+                await cluster.PassAsync(1000); // the next poll does not reach the leader
+                await cluster.AskAsync(owners[2], "rpush {t} x");
+                var second = Block(cluster, owners[1], "blpop {t} 0");
+                cluster.Heal();
+                await cluster.PassAsync(Moment);
+                Assert.Equal([0], Answered([first, second]));
+            }
+        );
+
+    [Theory]
+    [InlineData("rpush {t} a b c", "blpop {t} 0.001", "[{t} c]")]
+    [InlineData("rpush {t}other a", "blpop {t} {t}other 0.001", "[{t}other a]")]
+    [InlineData("rpush {t}other a", "blpop {t} 0.001", "nil")]
+    public void A_client_behind_others_gets_what_they_leave_however_short_its_timeout(string push, string wait, string reply) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await BlockAsync(cluster, owners[1], "blpop {t} 0", 2);
+                cluster.Link(owners[1], owners[0]).Delay = static () => TimeSpan.FromMilliseconds(10);
+                await cluster.AskAsync(owners[2], push);
+                Assert.Equal(reply, Asking.Text(await Block(cluster, owners[1], wait)));
+            }
+        );
+
+    [Fact]
+    public void An_item_passes_over_clients_that_have_left_timed_out_failed_or_taken_from_another_key() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var left = new TaskCompletionSource();
+                await cluster.AskAsync(0, "sadd {t}set a");
+                List<Task<Reply>> clients =
+                [
+                    Block(cluster, owners[1], "blpop {t} 0", left.Task),
+                    await BlockAsync(cluster, owners[1], "blpop {t} 0.3"),
+                    await BlockAsync(cluster, owners[1], "brpoplpush {t} {t}set 0"),
+                    await BlockAsync(cluster, owners[1], "blpop {t}first {t} 0"),
+                    await BlockAsync(cluster, owners[1], "blpop {t} 0"),
+                ];
+                left.SetResult();
+                await cluster.ExecAsync(owners[2], "rpush {t} x", "rpush {t}first y");
+                await cluster.PassAsync(Moment);
+                Assert.Equal(5, Answered(clients).Count);
+                Assert.Equal(["nil", "nil", "WRONGTYPE", "[{t}first y]", "[{t} x]"], await TextsAsync(clients));
+            }
+        );
+
+    [Fact]
+    public void A_pop_that_is_in_progress_when_the_time_is_up_is_the_reply() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var client = await BlockAsync(cluster, owners[1], "blpop {t} 0.5");
+                cluster.Link(owners[1], owners[0]).Hold();
+                await cluster.AskAsync(owners[2], "rpush {t} x");
+                await cluster.PassAsync(600);
+                cluster.Heal();
+                var reply = Asking.Text(await client);
+                await cluster.PassAsync(Moment);
+                Assert.Equal(("[{t} x]", "0"), (reply, await cluster.AskAsync(0, "llen {t}")));
+            }
+        );
+
+    [Fact]
+    public void A_move_that_waits_does_not_hold_up_the_clients_of_its_target() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var move = await BlockAsync(cluster, owners[1], "brpoplpush {t}from {t} 0");
+                var pop = await BlockAsync(cluster, owners[1], "blpop {t} 0");
+                await PushAsync(cluster, owners[2], "rpush {t} x");
+                Assert.Equal([1], Answered([move, pop]));
+            }
+        );
+
+    [Fact]
+    public void An_entry_goes_to_every_reader_and_to_one_consumer_of_each_group() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.ExecAsync(0, "xgroup create {t} g $ mkstream", "xgroup create {t} h $");
+                List<Task<Reply>> clients =
+                [
+                    .. await BlockAsync(cluster, owners[1], "xreadgroup group g c block 0 streams {t} >", 2),
+                    await BlockAsync(cluster, owners[1], "xread block 0 streams {t} 9-9"),
+                    .. await BlockAsync(cluster, owners[1], "xread block 0 streams {t} $", 3),
+                    .. await BlockAsync(cluster, owners[1], "xreadgroup group h c block 0 streams {t} >", 2),
+                    await BlockAsync(cluster, owners[1], "xreadgroup group g d block 0 streams {t} 0"), // pending entries: no wait
+                ];
+                await PushAsync(cluster, owners[2], "xadd {t} 1-1 a b");
+                Assert.Equal([0, 3, 4, 5, 6, 8], Answered(clients));
+            }
+        );
+
+    [Fact]
+    public void Clients_of_all_nodes_get_each_item_once() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var clients = Enumerable.Range(0, 30).Select(client => Block(cluster, client % 3, "blpop {t} 0")).ToList();
+                for (var item = 0; item < 30; item++)
+                {
+                    await PushAsync(cluster, item % 3, $"rpush {{t}} {item:D2}");
+                    Assert.Equal(item + 1, Answered(clients).Count);
+                }
+
+                Assert.Equal(30, (await TextsAsync(clients)).Distinct().Count());
+            }
+        );
+
+    [Fact]
+    public void Clients_keep_their_order_when_the_leader_dies() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var clients = await BlockAsync(cluster, owners[1], "blpop {t} 0", 3);
+                cluster.Crash(owners[0]);
+                Assert.Equal("2", await cluster.AskAsync(owners[2], "rpush {t} a b"));
+                await cluster.PassAsync(4500); // the poll is lost, which shows only at its deadline
+                Assert.Equal([0, 1], Answered(clients));
+                Assert.Equal(["[{t} a]", "[{t} b]"], await TextsAsync(clients[..2]));
+            }
+        );
+
+    [Fact]
+    public void An_item_that_is_pushed_while_the_leader_is_silent_is_popped_when_it_is_back() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var client = await BlockAsync(cluster, owners[1], "blpop {t} 0");
+                var link = cluster.Link(owners[1], owners[0]);
+                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+                await cluster.AskAsync(owners[2], "rpush {t} x");
+                await cluster.PassAsync(10_000);
+                Assert.False(client.IsCompleted);
+                cluster.Heal();
+                await cluster.PassAsync(1500);
+                Assert.True(client.IsCompleted);
+                Assert.Equal("[{t} x]", Asking.Text(await client));
+            }
+        );
+
+    [Fact]
+    public void All_clients_of_a_node_that_loses_its_quorum_are_told() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                var clients = await BlockAsync(cluster, owners[1], "blpop {t} 0", 20);
+                cluster.Part(owners[1]);
+                await cluster.PassAsync(7000);
+                Assert.Equal(20, Answered(clients).Count);
+                Assert.All(await TextsAsync(clients), static text => Assert.Equal("CLUSTERDOWN", text));
+            }
+        );
+
+    [Fact]
+    public void Polling_ends_with_the_last_client_and_begins_again_with_the_next() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                Assert.Equal("nil", Asking.Text(await Block(cluster, owners[1], "blpop {t} 0.5")));
+                var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
+                await cluster.PassAsync(5000);
+                Assert.Empty(messages);
+                var client = await BlockAsync(cluster, owners[1], "blpop {t} 2000000000");
+                await PushAsync(cluster, owners[2], "rpush {t} x");
+                Assert.True(client.IsCompleted);
+            }
+        );
+
+    private static Task<Reply> Block(TestCluster cluster, int node, string request, Task? left = null) =>
+        cluster.Nodes[node].Engine.Commands.WaitAsync(Asking.WordsOf(request), left ?? new TaskCompletionSource().Task).AsTask();
+
+    private static async Task<Task<Reply>> BlockAsync(TestCluster cluster, int node, string request) =>
+        (await BlockAsync(cluster, node, request, 1))[0];
+
+    private static async Task<List<Task<Reply>>> BlockAsync(TestCluster cluster, int node, string request, int count)
+    {
+        var clients = Enumerable.Range(0, count).Select(_ => Block(cluster, node, request)).ToList();
+        await cluster.PassAsync(Moment);
+        return clients;
+    }
+
+    private static async Task PushAsync(TestCluster cluster, int node, string request)
+    {
+        await cluster.AskAsync(node, request);
+        await cluster.PassAsync(Moment);
+    }
+
+    private static List<int> Answered(List<Task<Reply>> clients) =>
+        [.. Enumerable.Range(0, clients.Count).Where(at => clients[at].IsCompleted)];
+
+    private static async Task<List<string>> TextsAsync(List<Task<Reply>> clients) => [.. (await Task.WhenAll(clients)).Select(Asking.Text)];
+
+    private static List<PeerRequest.RunJobs> CountJobMessages(Link link)
+    {
+        var messages = new List<PeerRequest.RunJobs>();
+        link.Rule = request =>
+        {
+            if (request is PeerRequest.RunJobs jobs)
+            {
+                messages.Add(jobs);
+            }
+
+            return Passage.Deliver;
+        };
+        return messages;
+    }
+}
