@@ -32,6 +32,11 @@ internal static class GlobPattern
             {
                 pattern = pattern.TrimStart((byte)'*');
                 stepsLeft -= before - pattern.Length;
+                if (pattern.IsEmpty)
+                {
+                    return true;
+                }
+
                 afterStar = pattern;
                 retry = text;
                 hasStar = true;
@@ -62,6 +67,15 @@ internal static class GlobPattern
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// Returns a bound on the steps that matching a text of some length takes. Only the bytes after the first star are looked at again.
+    /// </summary>
+    public static long StepsBound(ReadOnlySpan<byte> pattern, int textLength)
+    {
+        var star = pattern.IndexOf((byte)'*');
+        return pattern.Length + (star < 0 ? 0 : (long)(pattern.Length - star - 1) * textLength);
     }
 
     /// <summary>Returns the bytes that every match begins with.</summary>

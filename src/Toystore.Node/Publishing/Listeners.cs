@@ -1,4 +1,5 @@
 using System.Text;
+using Toystore.Commands;
 using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
 
@@ -10,13 +11,20 @@ namespace Toystore.Node.Publishing;
 /// </summary>
 internal sealed class Listeners
 {
-    private readonly Lock _gate = new();
+    /// <summary>The limit on the steps of matching that one message may cost (<see cref="GlobPattern.StepsBound"/>).</summary>
+    public const long StepsMax = 64 << 20;
+
+    private const int StepsOfVisit = 64; // the cost of getting to a pattern at all
+    private const int StepsOfNameByte = 16; // a search may take these on top, so that a plain pattern gets through any number of names
+
+    private readonly Lock _gate = new(); // guards the groups and _patternSteps
     private readonly Dictionary<string, Group>[] _groups =
     [
         [],
         [],
         [],
     ]; // by kind, then by name
+    private long _patternSteps;
 
     /// <summary>Returns how many names of a kind somebody listens to.</summary>
     public int CountOf(ChannelKind kind)
@@ -24,6 +32,21 @@ internal sealed class Listeners
         lock (_gate)
         {
             return _groups[(int)kind].Count;
+        }
+    }
+
+    /// <summary>
+    /// True if these patterns can be added, and matching all patterns with the longest name of a channel stays within
+    /// <see cref="StepsMax"/>. A pattern that somebody listens to already costs nothing more.
+    /// </summary>
+    public bool HasCapacityFor(IEnumerable<ReadOnlyMemory<byte>> patterns)
+    {
+        var distinct = patterns.DistinctBy(static pattern => TextOf(pattern.Span)).ToList();
+        lock (_gate)
+        {
+            var known = _groups[(int)ChannelKind.Pattern];
+            var added = distinct.Sum(pattern => known.ContainsKey(TextOf(pattern.Span)) ? 0 : StepsOf(ChannelKind.Pattern, pattern));
+            return added == 0 || _patternSteps + added <= StepsMax;
         }
     }
 
@@ -37,6 +60,7 @@ internal sealed class Listeners
             if (!groups.TryGetValue(text, out var group))
             {
                 groups[text] = group = new Group(name.ToArray(), []);
+                _patternSteps += StepsOf(kind, name);
             }
 
             group.Listeners.Add(listener);
@@ -53,6 +77,7 @@ internal sealed class Listeners
             if (groups.TryGetValue(text, out var group) && group.Listeners.Remove(listener) && group.Listeners.Count == 0)
             {
                 groups.Remove(text);
+                _patternSteps -= StepsOf(kind, name);
             }
         }
     }
@@ -86,19 +111,29 @@ internal sealed class Listeners
     }
 
     /// <summary>
-    /// Returns the names of a kind that match a pattern, with the number of their listeners.
+    /// Returns the names of a kind that match a pattern, with the number of their listeners; null if matching takes too many steps.
     /// </summary>
-    public List<ChannelCount> Find(ChannelKind kind, ReadOnlyMemory<byte> pattern)
+    public List<ChannelCount>? Find(ChannelKind kind, ReadOnlyMemory<byte> pattern)
     {
+        var (found, stepsLeft) = (new List<ChannelCount>(), StepsMax);
         lock (_gate)
         {
-            return
-            [
-                .. _groups[(int)kind]
-                    .Values.Where(group => GlobPattern.Matches(pattern.Span, group.Name.Span))
-                    .Select(group => new ChannelCount(group.Name, group.Listeners.Count)),
-            ];
+            foreach (var group in _groups[(int)kind].Values)
+            {
+                stepsLeft += StepsOfNameByte * group.Name.Length;
+                if (GlobPattern.Matches(pattern.Span, group.Name.Span, ref stepsLeft) is not { } matches)
+                {
+                    return null;
+                }
+
+                if (matches)
+                {
+                    found.Add(new ChannelCount(group.Name, group.Listeners.Count));
+                }
+            }
         }
+
+        return found;
     }
 
     /// <summary>Returns the number of listeners of each of these names.</summary>
@@ -118,6 +153,9 @@ internal sealed class Listeners
 
     /// <summary>Returns a name as text, with a character for each byte.</summary>
     public static string TextOf(ReadOnlySpan<byte> name) => Encoding.Latin1.GetString(name);
+
+    private static long StepsOf(ChannelKind kind, ReadOnlyMemory<byte> name) =>
+        kind == ChannelKind.Pattern ? StepsOfVisit + GlobPattern.StepsBound(name.Span, NodeCommands.ChannelBytesMax) : 0;
 
     private sealed record Group(ReadOnlyMemory<byte> Name, HashSet<IListener> Listeners)
     {

@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Publishing;
@@ -10,6 +11,8 @@ namespace Toystore.Node.Publishing;
 /// <param name="askOthers">Sends a request to all other members, if there are any (<see cref="OtherMembers.Ask"/>).</param>
 internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<Task<PeerReply>>> askOthers)
 {
+    private static readonly PeerReply.Failed TooSlow = new("the pattern takes too long to match");
+
     /// <summary>
     /// Publishes a message, in memory that does not change. Returns the number of listeners of all members that have answered in time.
     /// </summary>
@@ -29,6 +32,7 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<
     /// Returns the number of listeners at all members for each of these channels; without <paramref name="names"/>, for each that matches
     /// the pattern and has any.
     /// </summary>
+    /// <exception cref="CommandException">A member has given up, because the pattern takes too long to match.</exception>
     public async ValueTask<IReadOnlyList<ChannelCount>> CountAsync(
         ChannelKind kind,
         ReadOnlyMemory<byte> pattern,
@@ -38,28 +42,25 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<
         var request = new PeerRequest.AskChannels(kind, pattern, [.. names.DistinctBy(static name => Listeners.TextOf(name.Span))]);
         var asked = askOthers(request);
         var counts = new Dictionary<string, ChannelCount>();
-        Add(Answer(request));
-        foreach (var answer in asked)
+        PeerReply[] answers = [Answer(request), .. await Task.WhenAll(asked)];
+        foreach (var (name, listeners) in answers.OfType<PeerReply.Channels>().SelectMany(static channels => channels.Each))
         {
-            Add(await answer as PeerReply.Channels);
+            var text = Listeners.TextOf(name.Span);
+            counts[text] = new ChannelCount(name, counts.GetValueOrDefault(text).Listeners + listeners);
         }
 
-        return [.. counts.Values];
-
-        void Add(PeerReply.Channels? channels)
-        {
-            foreach (var (name, listeners) in channels?.Each ?? [])
-            {
-                var text = Listeners.TextOf(name.Span);
-                counts[text] = new ChannelCount(name, counts.GetValueOrDefault(text).Listeners + listeners);
-            }
-        }
+        return answers.Contains(TooSlow)
+            ? throw new CommandException("ERR The pattern takes too long to match the channels. Use one with less text after the first *.")
+            : [.. counts.Values];
     }
 
     /// <summary>Answers another member that publishes a message.</summary>
     public PeerReply.Published Answer(PeerRequest.Publish message) => new(here.Deliver(message.Kind, message.Channel, message.Message));
 
     /// <summary>Answers another member that asks who listens here.</summary>
-    public PeerReply.Channels Answer(PeerRequest.AskChannels asked) =>
-        new(asked.Names.Count > 0 ? here.Count(asked.Kind, asked.Names) : here.Find(asked.Kind, asked.Pattern));
+    public PeerReply Answer(PeerRequest.AskChannels asked)
+    {
+        var found = asked.Names.Count > 0 ? here.Count(asked.Kind, asked.Names) : here.Find(asked.Kind, asked.Pattern);
+        return found is null ? TooSlow : new PeerReply.Channels(found);
+    }
 }

@@ -1,4 +1,6 @@
 using System.Text;
+using Toystore.Commands;
+using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 using Toystore.Tests.Node.Worlds;
@@ -61,6 +63,52 @@ public sealed class PublisherTests
                 (await cluster.Nodes[1].Engine.Publisher.CountAsync(ChannelKind.Channel, Bytes(pattern), [.. names.Select(Bytes)]))
                     .Select(channel => $"{Encoding.UTF8.GetString(channel.Name.Span)} {channel.Listeners}")
                     .Order();
+        });
+
+    [Fact]
+    public void Patterns_count_by_their_cost_once_and_until_their_last_listener_has_left()
+    {
+        var (listeners, one, other) = (new Listeners(), new Listener(), new Listener());
+        var costly = Enumerable.Range(0, 5).Select(static at => Bytes($"{at}*{new string('a', 4000)}")).ToList();
+        Assert.False(listeners.HasCapacityFor(costly));
+        Assert.True(listeners.HasCapacityFor([.. costly[..4], .. costly[..4]]));
+        costly[..4].ForEach(pattern => listeners.Add(ChannelKind.Pattern, pattern, one));
+        listeners.Add(ChannelKind.Pattern, costly[0], other);
+
+        Assert.True(listeners.HasCapacityFor(costly[..4]));
+        Assert.True(listeners.HasCapacityFor(Enumerable.Range(0, 10_000).Select(static at => Bytes($"user:{at}:*"))));
+        listeners.Remove(ChannelKind.Pattern, costly[0], one);
+        Assert.False(listeners.HasCapacityFor([costly[4]]));
+        listeners.Remove(ChannelKind.Pattern, costly[0], other);
+        Assert.True(listeners.HasCapacityFor([costly[4]]));
+    }
+
+    [Theory]
+    [InlineData("aaaa")]
+    [InlineData("a*")]
+    [InlineData("*b")]
+    [InlineData("*aaaaaaab")]
+    [InlineData("a*a?[a-c]*aab*")]
+    [InlineData("*[bcdefghijk]")]
+    public void Matching_takes_no_more_steps_than_a_pattern_is_charged(string pattern)
+    {
+        var stepsLeft = GlobPattern.StepsBound(Bytes(pattern).Span, 100) + 1;
+        Assert.NotNull(GlobPattern.Matches(Bytes(pattern).Span, Bytes(new string('a', 100)).Span, ref stepsLeft));
+    }
+
+    [Fact]
+    public void A_search_for_channels_that_is_too_slow_at_any_member_is_refused() =>
+        TestCluster.Run(async cluster =>
+        {
+            var publisher = cluster.Nodes[1].Engine.Publisher;
+            for (var index = 0; index < 40; index++)
+            {
+                cluster.Nodes[2].Listeners.Add(ChannelKind.Channel, Bytes($"{new string('a', 4000)}{index}"), new Listener());
+            }
+
+            Assert.Equal(4, (await publisher.CountAsync(ChannelKind.Channel, Bytes("*a*7"), [])).Count);
+            var slow = Bytes($"*[{new string('b', 2000)}]");
+            await Assert.ThrowsAsync<CommandException>(async () => await publisher.CountAsync(ChannelKind.Channel, slow, []));
         });
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
