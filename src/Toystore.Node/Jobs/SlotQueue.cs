@@ -193,11 +193,11 @@ internal sealed class SlotQueue
         public void WaitLonger(TimeProvider time) =>
             (Deadline, WaitsLonger) = (WaitsLonger ? Deadline : Deadline.After(LoadingMax, time), true);
 
-        /// <summary>Holds it for twice as long as the last time.</summary>
+        /// <summary>Holds it for twice as long as the last time. The first time it need not wait: the next round may well run it.</summary>
         public void Hold(TimeProvider time)
         {
-            _hold = new TimeSpan(Math.Clamp(2 * _hold.Ticks, HoldMin.Ticks, HoldMax.Ticks));
             HeldUntil = Deadline.After(_hold, time).Timestamp;
+            _hold = new TimeSpan(Math.Clamp(2 * _hold.Ticks, HoldMin.Ticks, HoldMax.Ticks));
         }
 
         /// <summary>Gives it its reply.</summary>
