@@ -32,7 +32,17 @@ public abstract record ReadOutcome
     public sealed record NotFound(ContextToken? Context) : ReadOutcome;
 
     /// <summary>Too few owners answered in time. Nothing is known about the key.</summary>
-    public sealed record Unavailable(int Needed, int Got, string Detail) : ReadOutcome;
+    public sealed record Unavailable(int Needed, int Got, string Detail) : ReadOutcome
+    {
+        private readonly HiddenFlag _isTransient;
+
+        /// <inheritdoc cref="WriteOutcome.NotDone.IsTransient"/>
+        internal bool IsTransient
+        {
+            get => _isTransient.Value;
+            init => _isTransient = new(value);
+        }
+    }
 
     /// <summary>The cluster has too much to do; retry after a moment.</summary>
     public sealed record Overloaded(TimeSpan RetryAfter) : ReadOutcome;
@@ -72,7 +82,20 @@ public abstract record WriteOutcome
     public sealed record PreconditionFailed(ContextToken? Context) : WriteOutcome;
 
     /// <summary>The write was not done, and will not happen later either.</summary>
-    public sealed record NotDone(NotDoneReason Reason, string Detail) : WriteOutcome;
+    public sealed record NotDone(NotDoneReason Reason, string Detail) : WriteOutcome
+    {
+        private readonly HiddenFlag _isTransient;
+
+        /// <summary>
+        /// True if the request is unavailable although the owners may be reachable: a node is starting, stopping or overloaded, the owners
+        /// have changed, or the request came too late.
+        /// </summary>
+        internal bool IsTransient
+        {
+            get => _isTransient.Value;
+            init => _isTransient = new(value);
+        }
+    }
 
     /// <summary>
     /// Fewer than W owners are known to hold the write, but some member holds it, or may hold it. The write may become visible later.
@@ -154,7 +177,17 @@ public abstract record ListOutcome
     }
 
     /// <summary>Too few owners of some slot answered in time.</summary>
-    public sealed record Unavailable(string Detail) : ListOutcome;
+    public sealed record Unavailable(string Detail) : ListOutcome
+    {
+        private readonly HiddenFlag _isTransient;
+
+        /// <inheritdoc cref="WriteOutcome.NotDone.IsTransient"/>
+        internal bool IsTransient
+        {
+            get => _isTransient.Value;
+            init => _isTransient = new(value);
+        }
+    }
 
     /// <summary>The cluster has too much to do; retry after a moment.</summary>
     public sealed record Overloaded(TimeSpan RetryAfter) : ListOutcome;

@@ -187,7 +187,7 @@ internal static class ElementCommands
         : type == KeyType.None ? null
         : keys.Find(key, type);
 
-    private static CommandException WrongType(CollectionType? held) => new($"WRONGTYPE {ElementRules.WrongType(held)}");
+    private static CommandException WrongType(CollectionType? held) => new(Errors.Of(ErrorCause.WrongType, ElementRules.WrongType(held)));
 
     // No item has the empty name.
     private static ReadOnlySpan<byte> StoredName(Collection collection, ReadOnlySpan<byte> name) =>

@@ -11,7 +11,7 @@ internal static class ElementMoves
             return null;
         }
 
-        return problem.StartsWith("UNKNOWN", StringComparison.Ordinal) || await runner.RunAsync(back) is not Reply.Error
+        return Errors.IsUnknown(refused) || await runner.RunAsync(back) is not Reply.Error
             ? refused
             : Errors.MaybeDone($"The element has left the first key, and neither key took it: {problem}");
     }

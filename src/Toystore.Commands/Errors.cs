@@ -17,11 +17,12 @@ internal static class Errors
     public static readonly Reply TooLong = new Reply.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
     public static readonly Reply OffsetOutOfRange = new Reply.Error("ERR offset is out of range");
     public static readonly Reply Stranger = new Reply.Error("NOAUTH Authentication required.");
-    public static readonly Reply WrongType = new Reply.Error("WRONGTYPE Operation against a key holding the wrong kind of value");
+    public static readonly Reply WrongType = Of(ErrorCause.WrongType, "Operation against a key holding the wrong kind of value");
     public static readonly Reply CrossSlot = new Reply.Error("CROSSSLOT Keys in request don't hash to the same slot");
     public static readonly Reply NotPositive = new Reply.Error("ERR value is out of range, must be positive");
     public static readonly Reply ReservedKey = new Reply.Error($"ERR {ElementKeys.Reserved}");
     public static readonly Reply BadKey = new Reply.Error("ERR a key of Toystore has 1 to 4096 bytes");
+    public static readonly Reply Overloaded = Of(ErrorCause.Busy, "Too much is going on; ask again after a moment.");
 
     public static Reply Listening(string command) =>
         new Reply.Error(
@@ -36,27 +37,41 @@ internal static class Errors
     public static Reply Subcommand(string command, string subcommand) =>
         new Reply.Error($"ERR unknown subcommand '{Shown(subcommand)}'. Try {command} HELP.");
 
-    /// <summary>Returns the error for a request that the cluster has failed.</summary>
-    public static Reply.Error Of(ErrorCause cause, string detail) =>
-        new(
-            cause switch
-            {
-                ErrorCause.Unavailable => $"CLUSTERDOWN {detail}",
-                ErrorCause.Busy => $"TRYAGAIN {detail}",
-                ErrorCause.DiskFull => $"OOM {detail}",
-                ErrorCause.ReadOnly => $"READONLY {detail}",
-                _ => $"UNKNOWN {detail}",
-            }
-        );
+    /// <summary>Returns an error with a cause. Decide by <see cref="Reply.Error.Cause"/>, never by the text.</summary>
+    public static Reply.Error Of(ErrorCause cause, string detail) => new($"{WordOf(cause)} {detail}") { Cause = cause };
+
+    /// <summary>Returns the word with which the Redis protocol reports a cause.</summary>
+    public static string WordOf(ErrorCause cause) =>
+        cause switch
+        {
+            ErrorCause.Unavailable => "CLUSTERDOWN",
+            ErrorCause.Busy or ErrorCause.Transient => "TRYAGAIN",
+            ErrorCause.DiskFull or ErrorCause.TooLarge => "OOM",
+            ErrorCause.ReadOnly => "READONLY",
+            ErrorCause.Unknown => "UNKNOWN",
+            ErrorCause.TooManySiblings => "ERR",
+            ErrorCause.WrongType => "WRONGTYPE",
+            _ => throw new ArgumentOutOfRangeException(nameof(cause)),
+        };
 
     /// <summary>Returns the error for a read that failed.</summary>
     public static Reply Of(ReadOutcome outcome) =>
         outcome switch
         {
-            ReadOutcome.Unavailable unavailable => new Reply.Error($"CLUSTERDOWN {unavailable.Detail}"),
-            ReadOutcome.Overloaded => new Reply.Error("TRYAGAIN Too much is going on; ask again after a moment."),
+            ReadOutcome.Unavailable unavailable => OfUnavailable(unavailable.IsTransient, unavailable.Detail),
+            ReadOutcome.Overloaded => Overloaded,
             ReadOutcome.Invalid { IsCollection: true } => WrongType,
             ReadOutcome.Invalid invalid => new Reply.Error($"ERR {invalid.Problem}"),
+            _ => throw new InvalidOperationException($"{outcome.GetType()} is no problem."),
+        };
+
+    /// <summary>Returns the error for a listing that failed.</summary>
+    public static Reply Of(ListOutcome outcome) =>
+        outcome switch
+        {
+            ListOutcome.Unavailable unavailable => OfUnavailable(unavailable.IsTransient, unavailable.Detail),
+            ListOutcome.Overloaded => Overloaded,
+            ListOutcome.Invalid invalid => new Reply.Error($"ERR {invalid.Problem}"),
             _ => throw new InvalidOperationException($"{outcome.GetType()} is no problem."),
         };
 
@@ -64,13 +79,18 @@ internal static class Errors
     public static Reply Of(WriteOutcome outcome, Update? update = null) =>
         outcome switch
         {
-            WriteOutcome.NotDone { Reason: NotDoneReason.Overloaded, Detail: var detail } => new Reply.Error($"TRYAGAIN {detail}"),
-            WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull, Detail: var detail } => new Reply.Error($"OOM {detail}"),
-            WriteOutcome.NotDone { Reason: NotDoneReason.ReadOnly, Detail: var detail } => new Reply.Error($"READONLY {detail}"),
-            WriteOutcome.NotDone { Reason: NotDoneReason.TooLarge } => TooLong,
-            WriteOutcome.NotDone { Reason: NotDoneReason.NotANumber } => update is Update.AddFraction ? NotAFloat : NotAnInteger,
-            WriteOutcome.NotDone { Reason: NotDoneReason.OutOfRange } => update is Update.AddFraction ? NotFinite : Overflow,
-            WriteOutcome.NotDone { Detail: var detail } => new Reply.Error($"CLUSTERDOWN {detail}"),
+            WriteOutcome.NotDone(var reason, var detail) refused => reason switch
+            {
+                NotDoneReason.Unavailable => OfUnavailable(refused.IsTransient, detail),
+                NotDoneReason.Overloaded => Of(ErrorCause.Busy, detail),
+                NotDoneReason.DiskFull => Of(ErrorCause.DiskFull, detail),
+                NotDoneReason.ReadOnly => Of(ErrorCause.ReadOnly, detail),
+                NotDoneReason.TooManySiblings => Of(ErrorCause.TooManySiblings, detail),
+                NotDoneReason.TooLarge => TooLong,
+                NotDoneReason.NotANumber => update is Update.AddFraction ? NotAFloat : NotAnInteger,
+                NotDoneReason.OutOfRange => update is Update.AddFraction ? NotFinite : Overflow,
+                _ => throw new InvalidOperationException($"{reason} is no known reason."),
+            },
             WriteOutcome.Unknown { Detail: var detail } => MaybeDone(detail),
             WriteOutcome.Invalid { IsCollection: true } => WrongType,
             WriteOutcome.Invalid { Problem: var problem } => new Reply.Error($"ERR {problem}"),
@@ -78,10 +98,13 @@ internal static class Errors
         };
 
     /// <summary>Returns the error for a write whose outcome is unknown.</summary>
-    public static Reply MaybeDone(string detail) => new Reply.Error($"UNKNOWN It may or may not have been done. {detail}");
+    public static Reply MaybeDone(string detail) => Of(ErrorCause.Unknown, $"It may or may not have been done. {detail}");
 
     /// <summary>True for the error of a write whose outcome is unknown.</summary>
-    public static bool IsUnknown(Reply reply) => reply is Reply.Error(var text) && text.StartsWith("UNKNOWN", StringComparison.Ordinal);
+    public static bool IsUnknown(Reply reply) => reply is Reply.Error { Cause: ErrorCause.Unknown };
+
+    /// <summary>True for the error of a request that got no quorum, for now or for longer. Nothing is known about its keys.</summary>
+    public static bool IsUnavailable(Reply? reply) => reply is Reply.Error { Cause: ErrorCause.Unavailable or ErrorCause.Transient };
 
     /// <summary>
     /// Returns the error for several writes: null if all were done, otherwise the first problem. The error also says if other writes were
@@ -90,8 +113,9 @@ internal static class Errors
     public static Reply? OfSeveral(IReadOnlyList<Reply> replies) =>
         replies.FirstOrDefault(reply => reply is Reply.Error) switch
         {
-            Reply.Error(var problem) when replies.Any(reply => reply is not Reply.Error) => new Reply.Error(
-                $"UNKNOWN Some keys were written and some were not: {problem}"
+            Reply.Error(var problem) when replies.Any(reply => reply is not Reply.Error) => Of(
+                ErrorCause.Unknown,
+                $"Some keys were written and some were not: {problem}"
             ),
             var problem => replies.FirstOrDefault(IsUnknown) ?? problem,
         };
@@ -113,6 +137,9 @@ internal static class Errors
         text[..Math.Min(most, text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var end ? end : text.Length)]
             .Replace('\r', ' ')
             .Replace('\n', ' ');
+
+    private static Reply.Error OfUnavailable(bool isTransient, string detail) =>
+        Of(isTransient ? ErrorCause.Transient : ErrorCause.Unavailable, detail);
 }
 
 /// <summary>

@@ -11,8 +11,9 @@ internal sealed partial class Keyspace
     // Commands that begin late, because their keys had to be read from the disk, get this long even after their deadline.
     private static readonly TimeSpan TimeInAnyCase = TimeSpan.FromMilliseconds(250);
 
-    private static readonly Reply TimeIsUp = new Reply.Error(
-        "TRYAGAIN The request's time was up before it had finished; nothing was done. If that happens again, split it into smaller ones."
+    private static readonly Reply TimeIsUp = Errors.Of(
+        ErrorCause.Busy,
+        "The request's time was up before it had finished; nothing was done. If that happens again, split it into smaller ones."
     );
 
     private long? _firstCommandAt;
@@ -87,8 +88,9 @@ internal sealed partial class Keyspace
     private Reply? ExcessOf(ReplyLimit replies, long addedBytes) =>
         replies.IsExceeded ? replies.Refusal
         : addedBytes > limits.TransactionBytesMax
-            ? new Reply.Error(
-                $"OOM A transaction has written more than {limits.TransactionBytesMax >> 20} MiB; nothing was done. Split it."
+            ? Errors.Of(
+                ErrorCause.TooLarge,
+                $"A transaction has written more than {limits.TransactionBytesMax >> 20} MiB; nothing was done. Split it."
             )
         : null;
 }

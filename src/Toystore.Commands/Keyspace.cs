@@ -296,7 +296,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         if (after?.Length > (before?.Length ?? -1) && collection.Memory + after.Length > limits.CollectionBytesMax)
         {
             throw new CommandException(
-                $"OOM A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
+                Errors.Of(ErrorCause.TooLarge, $"A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys.")
             );
         }
 
@@ -312,7 +312,10 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         if (ReplacedBytes > limits.CollectionBytesMax)
         {
             throw new CommandException(
-                $"OOM A transaction has replaced more than {limits.CollectionBytesMax >> 20} MiB of strings: split it."
+                Errors.Of(
+                    ErrorCause.TooLarge,
+                    $"A transaction has replaced more than {limits.CollectionBytesMax >> 20} MiB of strings: split it."
+                )
             );
         }
 

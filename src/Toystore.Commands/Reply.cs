@@ -27,7 +27,14 @@ internal abstract record Reply
     public sealed record Simple(string Text) : Reply;
 
     /// <summary>An error: a word in capitals for programs, and a sentence for people.</summary>
-    public sealed record Error(string Text) : Reply;
+    public sealed record Error(string Text) : Reply
+    {
+        /// <summary>The cause (<see cref="Errors.Of(ErrorCause, string)"/>); null for a command's or a script's own error.</summary>
+        public ErrorCause? Cause { get; init; }
+
+        /// <summary>The sentence, without the word before it.</summary>
+        public string Detail => Text[(Text.IndexOf(' ', StringComparison.Ordinal) + 1)..];
+    }
 
     public sealed record Integer(long Value) : Reply;
 

@@ -71,7 +71,7 @@ internal static class SetStringCommand
             }
         }
 
-        return new Reply.Error("TRYAGAIN The value that is there has expired by the clock of one node, and not yet by that of another");
+        return Errors.Of(ErrorCause.Busy, "The value that is there has expired by the clock of one node, and not yet by that of another");
     }
 
     private static async ValueTask<Reply> ReplaceCollectionAsync(IKeys keys, Key key, Value value, Wanted wanted)

@@ -54,7 +54,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
         _changes = new ChangeParts(_basis, _copies, _healing, _collections, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _collections.Tidier.Note;
-        Store = _requests.Observed(new CollectionStore(_requests.Router, _collections.Commands), _basis.Self);
+        Store = new CollectionStore(_requests.Router, _collections.Commands);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
         Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _collections.Commands);
         _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, slots, Membership);

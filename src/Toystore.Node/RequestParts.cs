@@ -8,12 +8,14 @@ namespace Toystore.Node;
 /// <summary>The parts that serve clients' requests, wired together.</summary>
 internal sealed class RequestParts
 {
-    private readonly RequestMetrics? _metrics;
     private RequestBatch? _spare; // of another node's clients
 
     public RequestParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt)
     {
         var (seams, hints) = (basis.Seams, copies.Hints);
+        var metrics = seams.Meter is null
+            ? null
+            : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);
         Coordination = new CoordinationParts(
             basis.Cluster,
             peers,
@@ -30,6 +32,7 @@ internal sealed class RequestParts
         )
         {
             Foreground = basis.Foreground,
+            Observer = new RequestObserver(basis.Self, basis.Counters, basis.Foreground, metrics, seams.Time),
             Random = basis.Random,
             ShareTime = seams.ShareTime,
             BatchesSingleWrites = seams.BatchesSingleWrites,
@@ -39,9 +42,6 @@ internal sealed class RequestParts
         Local = new LocalKeys(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination, copies.Known);
         Router = new Router(Coordination, Coordinator, new KeyLister(Coordination, Local, Coordinator, Counter));
-        _metrics = seams.Meter is null
-            ? null
-            : new RequestMetrics(seams.Meter, () => Router.Underway, basis.Options.RequestsMax, basis.Counters);
     }
 
     public CoordinationParts Coordination { get; }
@@ -55,18 +55,15 @@ internal sealed class RequestParts
 
     public Router Router { get; }
 
-    /// <summary>Returns a store whose requests are measured and traced as those of this node's clients.</summary>
-    public IToystore Observed(IToystore store, NodeId self) => new ObservedStore(store, _metrics, self, Coordination.Time);
-
     /// <summary>Returns a batch for requests that a client sends together: <paramref name="last"/>, if it belongs to this node.</summary>
     public RequestBatch BatchAfter(RequestBatch? last) =>
-        last?.IsOf(Coordination) == true ? last : new RequestBatch(Coordination, Coordinator, _metrics);
+        last?.IsOf(Coordination) == true ? last : new RequestBatch(Coordination, Coordinator);
 
     /// <summary>
     /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.
     /// </summary>
     public RequestBatch RentBatch() =>
-        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination, Coordinator, metrics: null) { IsRouted = true };
+        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination, Coordinator) { IsRouted = true };
 
     /// <summary>Takes a batch back.</summary>
     public void Return(RequestBatch batch)

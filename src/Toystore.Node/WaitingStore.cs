@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node;
 
@@ -10,7 +11,7 @@ internal sealed class WaitingStore(string problem) : IToystore
 {
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
-        new(new ReadOutcome.Unavailable(0, 0, problem));
+        new(new ReadOutcome.Unavailable(0, 0, problem) { IsTransient = true });
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> PutAsync(
@@ -34,7 +35,7 @@ internal sealed class WaitingStore(string problem) : IToystore
 
     /// <inheritdoc/>
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
-        new(new ListOutcome.Unavailable(problem));
+        new(new ListOutcome.Unavailable(problem) { IsTransient = true });
 
     /// <inheritdoc/>
     public ValueTask<ElementReadOutcome> GetElementsAsync(
@@ -59,5 +60,5 @@ internal sealed class WaitingStore(string problem) : IToystore
         CancellationToken cancellationToken = default
     ) => new(new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, problem));
 
-    private ValueTask<WriteOutcome> NotDone() => new(new WriteOutcome.NotDone(NotDoneReason.Unavailable, problem));
+    private ValueTask<WriteOutcome> NotDone() => new(Refusals.Transient(problem));
 }

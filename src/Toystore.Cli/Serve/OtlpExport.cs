@@ -36,12 +36,12 @@ internal sealed class OtlpExport : IDisposable
             .AddNode(settings)
             .AddOtlpExporter()
             .Build();
-        _spans = Sdk.CreateTracerProviderBuilder()
+        var spans = Sdk.CreateTracerProviderBuilder()
             .ConfigureServices(services => services.AddSingleton<IConfiguration>(configuration))
             .ConfigureResource(resource => resource.NameNode(settings))
             .AddSource(ToystoreNode.ActivitySourceName)
-            .AddOtlpExporter()
-            .Build();
+            .AddOtlpExporter();
+        _spans = (GapSampler.For(configuration) is { } sampler ? spans.SetSampler(sampler) : spans).Build();
     }
 
     /// <summary>Starts to export; returns null if the settings name no collector.</summary>

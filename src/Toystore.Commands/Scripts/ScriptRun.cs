@@ -136,7 +136,9 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         // The steps of a command are an estimate, which may be far too low.
         if (keys.Until is var (deadline, time) && time.GetTimestamp() >= deadline)
         {
-            throw new CommandException("TRYAGAIN The time of the script's request is up. It was ended, and has written nothing.");
+            throw new CommandException(
+                Errors.Of(ErrorCause.Busy, "The time of the script's request is up. It was ended, and has written nothing.")
+            );
         }
 
         var mark = keys.Journal.Count;

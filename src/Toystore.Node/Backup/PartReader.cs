@@ -18,7 +18,7 @@ internal static class PartReader
         }
 
         var (reply, doubt) = (await commands.RunAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
-        if (reply is Reply.Error(var problem) && problem.StartsWith("CLUSTERDOWN", StringComparison.Ordinal))
+        if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
             (reply, doubt) = (
                 await commands.RunAsync(ElementCommands.ToRead(key, options)),
@@ -26,11 +26,11 @@ internal static class PartReader
             );
         }
 
-        if (reply is Reply.Error(var error) && !error.StartsWith("WRONGTYPE", StringComparison.Ordinal))
+        if (reply is Reply.Error { Cause: not ErrorCause.WrongType } error)
         {
-            return error.StartsWith("CLUSTERDOWN", StringComparison.Ordinal)
+            return error.Cause == ErrorCause.Unavailable
                 ? new PartPage(null, doubt)
-                : throw new BackupException($"A collection cannot be read: {error}") { IsTransient = true };
+                : throw new BackupException($"A collection cannot be read: {error.Text}") { IsTransient = true };
         }
 
         if (ElementCommands.PageOf(reply, isRaw: true) is not { } page)

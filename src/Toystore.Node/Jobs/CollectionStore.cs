@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Jobs;
 
@@ -48,10 +49,10 @@ internal sealed class CollectionStore(IToystore values, CommandRouter commands) 
         options ??= new ElementReadOptions();
         if (ElementRules.Check(options) is { } problem)
         {
-            return new ElementReadOutcome.Invalid(problem);
+            return Refuse(Operation.GetElements, key, new ElementReadOutcome.Invalid(problem));
         }
 
-        var reply = await RunAsync(ElementCommands.ToRead(key, options), cancellationToken);
+        var reply = await RunAsync(Operation.GetElements, ElementCommands.ToRead(key, options), cancellationToken);
         return OutcomeOfRead(reply, options.IsRaw);
     }
 
@@ -64,8 +65,8 @@ internal sealed class CollectionStore(IToystore values, CommandRouter commands) 
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.Check(type, elements, options ??= new ElementWriteOptions()) is { } problem
-            ? new ElementWriteOutcome.Invalid(problem)
-            : OutcomeOf(await RunAsync(ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
+            ? Refuse(Operation.AddElements, key, new ElementWriteOutcome.Invalid(problem))
+            : OutcomeOf(await RunAsync(Operation.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
 
     /// <inheritdoc/>
     public async ValueTask<ElementWriteOutcome> RemoveElementsAsync(
@@ -74,10 +75,10 @@ internal sealed class CollectionStore(IToystore values, CommandRouter commands) 
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.Check(names.Count) is { } problem
-            ? new ElementWriteOutcome.Invalid(problem)
-            : OutcomeOf(await RunAsync(ElementCommands.ToRemove(key, names), cancellationToken));
+            ? Refuse(Operation.RemoveElements, key, new ElementWriteOutcome.Invalid(problem))
+            : OutcomeOf(await RunAsync(Operation.RemoveElements, ElementCommands.ToRemove(key, names), cancellationToken));
 
-    /// <summary>Returns the outcome of a write of elements. An error that is not known to leave nothing behind counts as unknown.</summary>
+    /// <summary>Returns the outcome of a write of elements. An error without a cause is the command's own: nothing was done.</summary>
     public static ElementWriteOutcome OutcomeOf(Reply reply) =>
         reply switch
         {
@@ -86,18 +87,16 @@ internal sealed class CollectionStore(IToystore values, CommandRouter commands) 
                 NotDoneReason.TooLarge,
                 "An element, with its name, is larger than the cluster allows a value to be."
             ),
-            Reply.Error(var error) => Split(error) switch
+            Reply.Error { Cause: var cause, Detail: var detail } => cause switch
             {
-                ("CLUSTERDOWN", var detail) => new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, detail),
-                ("TRYAGAIN", var detail) => new ElementWriteOutcome.NotDone(NotDoneReason.Overloaded, detail),
-                ("READONLY", var detail) => new ElementWriteOutcome.NotDone(NotDoneReason.ReadOnly, detail),
-                ("OOM", var detail) => new ElementWriteOutcome.NotDone(
-                    detail.StartsWith("A collection", StringComparison.Ordinal) ? NotDoneReason.TooLarge : NotDoneReason.DiskFull,
-                    detail
-                ),
-                ("WRONGTYPE", var detail) => new ElementWriteOutcome.Invalid(detail) { IsWrongType = true },
-                ("ERR", var detail) => new ElementWriteOutcome.Invalid(detail),
-                var (_, detail) => new ElementWriteOutcome.Unknown(detail),
+                null or ErrorCause.WrongType => new ElementWriteOutcome.Invalid(detail) { IsWrongType = cause is not null },
+                ErrorCause.Unavailable or ErrorCause.Transient => new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, detail),
+                ErrorCause.Busy => new ElementWriteOutcome.NotDone(NotDoneReason.Overloaded, detail),
+                ErrorCause.ReadOnly => new ElementWriteOutcome.NotDone(NotDoneReason.ReadOnly, detail),
+                ErrorCause.DiskFull => new ElementWriteOutcome.NotDone(NotDoneReason.DiskFull, detail),
+                ErrorCause.TooLarge => new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, detail),
+                ErrorCause.TooManySiblings => new ElementWriteOutcome.NotDone(NotDoneReason.TooManySiblings, detail),
+                _ => new ElementWriteOutcome.Unknown(detail),
             },
             _ => throw new InvariantException($"{reply} is no reply to a write of elements"),
         };
@@ -106,22 +105,21 @@ internal sealed class CollectionStore(IToystore values, CommandRouter commands) 
         reply switch
         {
             Reply.Stale(var answer) => OutcomeOfRead(answer, isRaw) with { MayBeStale = true },
-            Reply.Error(var error) => Split(error) switch
+            Reply.Error { Cause: var cause, Detail: var detail } => cause switch
             {
-                ("TRYAGAIN", _) => new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1)),
-                ("WRONGTYPE", var detail) => new ElementReadOutcome.Invalid(detail) { IsWrongType = true },
-                ("ERR", var detail) => new ElementReadOutcome.Invalid(detail),
-                var (_, detail) => new ElementReadOutcome.Unavailable(detail),
+                null or ErrorCause.WrongType => new ElementReadOutcome.Invalid(detail) { IsWrongType = cause is not null },
+                ErrorCause.Busy => new ElementReadOutcome.Overloaded(TimeSpan.FromSeconds(1)),
+                _ => new ElementReadOutcome.Unavailable(detail),
             },
             _ => ElementCommands.PageOf(reply, isRaw) ?? (ElementReadOutcome)new ElementReadOutcome.NotFound(),
         };
 
-    private static (string Word, string Detail) Split(string error) =>
-        error.Split(' ', 2) is [var word, var detail] ? (word, detail) : (error, error);
+    private T Refuse<T>(Operation operation, Key key, T invalid) =>
+        commands.Observer.Begin(operation, key).End(invalid, RequestError.Invalid);
 
-    private Task<Reply> RunAsync(Words request, CancellationToken cancellationToken)
+    private Task<Reply> RunAsync(Operation operation, Words request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return commands.RunAsync(new Job([request.Kept()]), marksStale: true).AsTask().WaitAsync(cancellationToken);
+        return commands.RunAsync(new Job([request.Kept()]), marksStale: true, operation.Name).AsTask().WaitAsync(cancellationToken);
     }
 }

@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Jobs;
@@ -18,49 +19,57 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
 
+    /// <summary>The observer of this node's requests.</summary>
+    public RequestObserver Observer => parts.Observer;
+
     /// <inheritdoc/>
-    /// <remarks>This is for the node's own work, whose reads are never stale.</remarks>
+    /// <remarks>This is for the node's own work, which is no client's request, and whose reads are never stale.</remarks>
     public ValueTask<Reply> RunAsync(Words request) =>
         Job.CommandOf(request) is var command && command.Takes(request.Count)
-            ? RunAsync(new Job([request.Kept()]) { RefusesStale = true })
+            ? RunAsync(new Job([request.Kept()]) { RefusesStale = true }, isRequest: false)
             : new(Errors.Arity(command.Name));
 
     /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
     /// <param name="job">The job.</param>
     /// <param name="marksStale">True to get an answer without a quorum wrapped in <see cref="Reply.Stale"/>.</param>
+    /// <param name="name">The name of the request in metrics and spans; null for that of the job's command.</param>
+    /// <param name="isRequest">False for a job that does not count as a client's request, such as one that is run again.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false)
+    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false, string? name = null, bool isRequest = true)
     {
+        var request = isRequest ? Begin(job, name) : default;
         if (Problem() is { } problem)
         {
-            return problem;
+            return request.End(problem);
         }
 
         if (!router.TryEnter())
         {
-            return Errors.Of(new ReadOutcome.Overloaded(TimeSpan.Zero));
+            return request.End(Errors.Overloaded);
         }
 
         var writes = job.IsWrite;
         if (writes && Leaving.BeginJob() is { } refusal)
         {
             router.Leave();
-            return refusal;
+            return request.End(refusal);
         }
 
         try
         {
-            Count(job);
-            var began = parts.Time.GetTimestamp();
             var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
             reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
-            parts.Foreground.Observe(began);
-            var answer = Unmarked(reply);
+            var answer = request.End(Unmarked(reply));
             return marksStale ? reply : answer;
         }
         catch (CommandException wrong)
         {
-            return wrong.Reply;
+            return request.End(wrong.Reply);
+        }
+        catch (Exception mistake)
+        {
+            request.End(mistake);
+            throw;
         }
         finally
         {
@@ -88,19 +97,18 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             ? new Reply.Error(
                 $"ERR The cluster is at level {level}, and has collections, transactions and scripts from level {ClusterLevel.OfCollections} on: finish its upgrade with `toystore cluster upgrade --finish`."
             )
-        : parts.IsInDoubt() ? new Reply.Error($"CLUSTERDOWN {Router.InDoubt}")
+        : parts.IsInDoubt() ? Errors.Of(ErrorCause.Transient, Router.InDoubt)
         : null;
 
-    private void Count(Job job)
+    private RequestObserver.Request Begin(Job job, string? name)
     {
-        if (job.IsWrite)
+        if (!Observer.HasListeners)
         {
-            parts.Counters.CountWrite();
+            return Observer.Begin(new Operation(Name: null, job.IsWrite));
         }
-        else
-        {
-            parts.Counters.CountRead();
-        }
+
+        name ??= job.IsTransaction ? "exec" : Job.CommandOf(job.Commands[0]).Name;
+        return Observer.Begin(new Operation(name, job.IsWrite), job.Keys.IsEmpty ? default(Key?) : job.Keys[0]);
     }
 
     // Counts a stale reply, and returns it without its marker.
@@ -162,7 +170,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             }
         }
 
-        return new Reply.Error("TRYAGAIN The keys that the command reads have changed again and again; nothing was done.");
+        return Errors.Of(ErrorCause.Busy, "The keys that the command reads have changed again and again; nothing was done.");
     }
 
     private static List<Key>? Unfetched(Job job, Slot slot) =>

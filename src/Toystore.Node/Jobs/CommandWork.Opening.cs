@@ -18,6 +18,7 @@ internal sealed partial class CommandWork
     private HashSet<Key>? _begunKeys; // the same keys, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private Certainty _certainty = Certainty.Strict; // the lowest of any key: a script may use those of other jobs
+    private WriteOutcome.NotDone? _transient; // the reason of a failed read, if enough owners could be reached
     private long _openedBytes;
     private bool _hasLoaded; // true if a collection had to be read into memory
 
@@ -41,9 +42,7 @@ internal sealed partial class CommandWork
         _keys.Keys.Count + missing.Count > Keyspace.KeysMax
             ? new Reply.Error($"ERR A command, a transaction or a script may use {Keyspace.KeysMax} keys.")
         : _openedBytes > OpenedBytesMax
-            ? new Reply.Error(
-                $"OOM The keys of a transaction or a script have to fit into {OpenedBytesMax >> 20} MiB of memory; nothing was done. Split it."
-            )
+            ? Errors.Of(ErrorCause.TooLarge, $"A transaction or a script may use {OpenedBytesMax >> 20} MiB of keys; nothing was done. Split it.")
         : null;
 
     // The keys beyond the first wave are opened when their job misses them.
@@ -146,6 +145,7 @@ internal sealed partial class CommandWork
 
         _keys.Open(stored);
         _certainty = stored.Certainty < _certainty ? stored.Certainty : _certainty;
+        _transient ??= stored.Transient;
         _hasLoaded |= stored.IsNewlyLoaded;
         _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Memory ?? 0);
     }

@@ -25,7 +25,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
     );
 
-    private static readonly Reply NoQuorum = Errors.Of(
+    private static readonly Reply TooFewOwners = Errors.Of(
         ErrorCause.Unavailable,
         "Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
     );
@@ -194,7 +194,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
             var certainty = acceptsStale && _certainty < Certainty.Sloppy ? CertaintyOf(job) : _certainty;
             if (certainty < needed || (batch.IsToDeputy && needed == Certainty.Strict))
             {
-                return NoQuorum;
+                return NoQuorum();
             }
 
             var before = _keys.Journal.Count;
@@ -208,7 +208,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
             if (_keys.HasStepped && (_certainty < Certainty.Strict || batch.IsToDeputy))
             {
                 _keys.UndoTo(before);
-                return NoQuorum;
+                return NoQuorum();
             }
 
             if (_keys.TakeRefusals() is { } refusals && run.Reply is not null) // any other job runs again
@@ -240,6 +240,8 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
             }
         }
     }
+
+    private Reply NoQuorum() => _transient is null ? TooFewOwners : Errors.Of(_transient);
 
     private List<Key> KeysOfOtherSlots(IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != Slot)];
 

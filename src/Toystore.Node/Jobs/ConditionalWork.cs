@@ -43,7 +43,7 @@ internal sealed class ConditionalWork(
             return EndWith(
                 await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
                     ? null
-                    : new WriteOutcome.NotDone(
+                    : reading.Transient ?? new WriteOutcome.NotDone(
                         NotDoneReason.Unavailable,
                         $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
                     )

@@ -4,6 +4,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Jobs;
 
@@ -26,6 +27,17 @@ internal static class JobCodec
     public static readonly Reply TooLarge = new Reply.Error(
         $"ERR The reply has more than {BytesMax >> 20} MiB, which do not pass between nodes; nothing was done. Ask for it in parts."
     );
+
+    // The causes that the first word of an error stands for, unless its sentence says more.
+    private static readonly ErrorCause[] CausesOfWords =
+    [
+        ErrorCause.Unavailable,
+        ErrorCause.Busy,
+        ErrorCause.DiskFull,
+        ErrorCause.ReadOnly,
+        ErrorCause.Unknown,
+        ErrorCause.WrongType,
+    ];
 
     private enum Tag : byte
     {
@@ -102,6 +114,11 @@ internal static class JobCodec
     {
         var from = new ByteReader(bytes);
         var replies = ReadReplies(ref from, depth: 0);
+        for (var index = 0; index < replies.Length; index++)
+        {
+            replies[index] = WithCause(replies[index]);
+        }
+
         return from.IsWhole ? replies : null;
     }
 
@@ -308,6 +325,39 @@ internal static class JobCodec
             Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
+
+    // Errors travel as text, and this is the only place that parses it. An error inside an array is a result, and has no cause.
+    private static Reply WithCause(Reply reply) =>
+        reply switch
+        {
+            Reply.Stale(Reply.Error error) => new Reply.Stale(WithCause(error)),
+            Reply.Error error when Refusals.Find(error.Detail) is { } refusal => Errors.Of(refusal),
+            Reply.Error error when CauseOf(error) is { } cause => error with { Cause = cause },
+            _ => reply,
+        };
+
+    private static ErrorCause? CauseOf(Reply.Error error)
+    {
+        // An error that a script has raised ends with the script's digest and line. One that it has returned looks like any other.
+        if (error.Text.Contains(" script: ", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var word = error.Text.Split(' ', 2)[0];
+        foreach (var cause in CausesOfWords)
+        {
+            if (word == Errors.WordOf(cause))
+            {
+                return cause == ErrorCause.DiskFull && IsAboutMemory(error.Detail) ? ErrorCause.TooLarge : cause;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool IsAboutMemory(string detail) =>
+        detail.StartsWith("A collection ", StringComparison.Ordinal) || detail.StartsWith("A transaction ", StringComparison.Ordinal);
 
     private static Reply? Joined(Tag tag, Reply[] items) =>
         tag switch

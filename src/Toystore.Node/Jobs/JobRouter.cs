@@ -204,7 +204,7 @@ internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
             case PeerReply.StaleEpoch(var theirs):
                 return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await parts.LearnAsync(newer, deadline) is not null
                     ? new Attempt([])
-                    : new Attempt(Standing.Declining, ErrorCause.Busy, $"{node} is at topology {theirs}; nothing was done.");
+                    : new Attempt(Standing.Declining, ErrorCause.Transient, $"{node} is at topology {theirs}; nothing was done.");
             case PeerReply.Refused(var reason, var detail):
                 return Unwritable(reason, detail);
             case PeerReply.Overloaded:

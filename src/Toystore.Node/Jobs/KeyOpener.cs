@@ -39,7 +39,7 @@ internal sealed class KeyOpener(
         Deadline deadline
     )
     {
-        if ((agreed is not null ? (agreed, Certainty.Strict) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty))
+        if ((agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty, transient))
         {
             return null;
         }
@@ -55,6 +55,7 @@ internal sealed class KeyOpener(
             {
                 Version = VersionOf(record, value is not null, 0),
                 IsUnread = certainty < Certainty.Sloppy,
+                Transient = transient,
             };
         }
 
@@ -83,6 +84,7 @@ internal sealed class KeyOpener(
             Head = head,
             Cached = cached,
             IsPartial = !isWhole,
+            Transient = transient,
             IsNewlyLoaded = !wasLoaded,
             Version = VersionOf(record, isAlive, cached.Digest),
 
@@ -96,10 +98,10 @@ internal sealed class KeyOpener(
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<(Container Record, Certainty Certainty)?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
         var slot = Slot.Of(key);
-        var quorums = cluster.Ring.QuorumsOf(slot);
+        var (quorums, transient) = (cluster.Ring.QuorumsOf(slot), default(WriteOutcome.NotDone));
         for (var attempt = coordinator.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
         {
             var isSloppy = attempt > 0;
@@ -115,14 +117,15 @@ internal sealed class KeyOpener(
             if (reading.Container is { } record)
             {
                 var isStrict = !isSloppy || (reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads);
-                return (
+                return new Reading(
                     record,
                     !isStrict ? Certainty.Sloppy
                     : reading.IsBehindOwn ? Certainty.BehindOwn
-                    : Certainty.Strict
+                    : Certainty.Strict, transient
                 );
             }
 
+            transient = isSloppy ? transient : reading.Transient;
             if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)
             {
                 return null;
@@ -131,7 +134,7 @@ internal sealed class KeyOpener(
 
         var own = coordinator.ReadOwnAsync(cluster, key);
         return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) && await own is var held
-            ? (held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone)
+            ? new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient)
             : null;
     }
 
@@ -183,6 +186,8 @@ internal sealed class KeyOpener(
 
     private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan time) =>
         cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(time, parts.Time), parts.Wheel);
+
+    private readonly record struct Reading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient);
 }
 
 /// <summary>An open key with what is stored of it.</summary>
@@ -203,6 +208,9 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
 
     /// <summary>The collection of that head.</summary>
     public CachedCollection? Cached { get; init; }
+
+    /// <summary>The reason why the strict read has failed, if it is not that too few owners can be reached; null otherwise.</summary>
+    public WriteOutcome.NotDone? Transient { get; init; }
 
     /// <summary>True if the collection was not in memory before.</summary>
     public bool IsNewlyLoaded { get; init; }

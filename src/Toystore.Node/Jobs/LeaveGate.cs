@@ -76,6 +76,6 @@ internal sealed class LeaveGate(Func<ClusterSnapshot> cluster)
     // A leave that is cancelled opens the gate at once.
     private Reply.Error? RefusalIf(bool isClosed) =>
         isClosed && cluster() is { StandsIn: false } now
-            ? new Reply.Error($"CLUSTERDOWN {now.Self} is leaving the cluster; nothing was done. Ask another node.")
+            ? Errors.Of(ErrorCause.Transient, $"{now.Self} is leaving the cluster; nothing was done. Ask another node.")
             : null;
 }

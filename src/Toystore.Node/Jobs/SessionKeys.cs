@@ -62,10 +62,10 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
 
     /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
-    public ValueTask<Reply> RunAsync(Job job)
+    public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
     {
         job.Client = client;
-        return findCommands(job.IsWrite, out var problem)?.RunAsync(job) ?? new ValueTask<Reply>(problem!);
+        return findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
     }
 
     /// <inheritdoc/>
@@ -103,7 +103,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             return (KeyLook.Of(value), problem);
         }
 
-        var reply = await RunAsync(Words.Of(NodeCommands.Look, key));
+        var reply = await RunPartAsync(Words.Of(NodeCommands.Look, key));
         return NodeCommands.LookOf(reply) is { } look ? (look, null) : (default, reply);
     }
 
@@ -113,8 +113,8 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         await GetForWriteAsync(key) switch
         {
             (null, null) => Reply.Zero,
-            (_, var problem) when problem == Errors.WrongType => await RunAsync(Words.Of("del", key)),
-            (_, var problem) when IsUnavailable(problem) => await DeleteUnreadAsync(key),
+            (_, var problem) when problem == Errors.WrongType => await RunPartAsync(Words.Of("del", key)),
+            (_, var problem) when Errors.IsUnavailable(problem) => await DeleteUnreadAsync(key),
             _ => await SetAsync(key, null) ?? Reply.One,
         };
 
@@ -123,14 +123,14 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     {
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
-        var found = IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
-        if (found != Errors.WrongType && !(IsUnavailable(found) && client is { R: null, W: null })) // rounds have the cluster's quorums
+        var found = Errors.IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
+        if (found != Errors.WrongType && !(Errors.IsUnavailable(found) && client is { R: null, W: null })) // rounds have the cluster's quorums
         {
             return problem ?? Reply.Of(result!.IsChanged);
         }
 
         // If the read has failed too, the nearest member may have a collection. Its refusal says less than the first one.
-        var reply = await RunAsync(NodeCommands.ToExpire(key, expire));
+        var reply = await RunPartAsync(NodeCommands.ToExpire(key, expire));
         return found == Errors.WrongType || reply is Reply.Integer || Errors.IsUnknown(reply) ? reply : problem!;
     }
 
@@ -163,11 +163,13 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         }
     }
 
-    private static bool IsUnavailable(Reply? problem) =>
-        problem is Reply.Error(var text) && text.StartsWith("CLUSTERDOWN", StringComparison.Ordinal);
-
     private static Reply.Error HalfMoved(Reply.Error failure) =>
-        new($"UNKNOWN The new key is written, and the old one may still be there: {failure.Text}");
+        Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");
+
+    // Runs a job for a request that has been counted by its first read or write.
+    private ValueTask<Reply> RunPartAsync(Words request) => RunPartAsync(new Job([request.Kept()]));
+
+    private ValueTask<Reply> RunPartAsync(Job job) => RunAsync(job, isRequest: false);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<(Value? Value, Reply? Problem)> ReadAsync(Key key, ReadOptions options) =>
@@ -182,7 +184,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     // write on the other side of a partition would show them all again.
     private async ValueTask<Reply> DeleteUnreadAsync(Key key)
     {
-        var dropped = await RunAsync(Words.Of(NodeCommands.Drop, key));
+        var dropped = await RunPartAsync(Words.Of(NodeCommands.Drop, key));
         var failure = dropped == Reply.One ? null : await SetAsync(key, null);
         return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
     }
@@ -197,7 +199,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
 
         if (problem == Errors.WrongType)
         {
-            return await RunAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+            return await RunPartAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
         }
 
         var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
@@ -208,25 +210,25 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     // write which has come between is not lost.
     private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
     {
-        var found = await RunAsync(Words.Of(NodeCommands.Version, from));
+        var found = await RunPartAsync(Words.Of(NodeCommands.Version, from));
         if (found is not Reply.Integer(var version))
         {
             return found;
         }
 
-        if (await RunAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
+        if (await RunPartAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
         {
             return copied;
         }
 
         var delete = Words.Of("del", from).Kept();
-        var ended = await RunAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
+        var ended = await RunPartAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
         if (ended is Reply.NullArray)
         {
-            ended = await RunAsync(new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true });
+            ended = await RunPartAsync(new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true });
             if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
             {
-                return await RunAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
+                return await RunPartAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
                     ? Errors.MaybeDone($"The new key may lack the last writes of the old one: {text}")
                     : copied;
             }

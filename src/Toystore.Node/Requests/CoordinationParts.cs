@@ -28,6 +28,9 @@ internal sealed record CoordinationParts(
     /// <summary>The measure of the time that clients' requests take, which limits background work.</summary>
     public Foreground Foreground { get; init; } = new(Time);
 
+    /// <summary>Counts, times and traces clients' requests.</summary>
+    public required RequestObserver Observer { get; init; }
+
     /// <summary>The writes that other nodes have forwarded to this one.</summary>
     public Handover Handover { get; } = new();
 

@@ -427,27 +427,15 @@ internal sealed partial class Coordinator
     public WriteOutcome.NotDone Refused(in LocalWrite local, StoreWrite reason) =>
         local.Refusal switch
         {
-            CopyRefusal.TooManySiblings => new WriteOutcome.NotDone(
-                NotDoneReason.TooManySiblings,
-                "The key has too many values that were written without having seen each other. Read it, decide what it should be, and write that with the context of the read."
-            ),
-            CopyRefusal.NotHeard => new WriteOutcome.NotDone(
-                NotDoneReason.Unavailable,
-                "This node has just started, and takes no write before it has heard from another member; nothing was written."
-            ),
+            CopyRefusal.TooManySiblings => Refusals.TooManySiblings,
+            CopyRefusal.NotHeard => Refusals.JustStarted,
             CopyRefusal.Leaving => new WriteOutcome.NotDone(
                 NotDoneReason.Unavailable,
                 "No owner of the key can be reached, and this node is leaving the cluster: it keeps nothing for others any more. Ask another node; nothing was written."
             ),
             CopyRefusal.Changed => ChangedMeanwhile,
-            CopyRefusal.Superseded => new WriteOutcome.NotDone(
-                NotDoneReason.Unavailable,
-                "What it had stored at first was read and replaced before all owners had it, or cannot be told from other values that nobody has replaced."
-            ),
-            CopyRefusal.NotWritable or CopyRefusal.Unreadable when parts.IsClosed => new(
-                NotDoneReason.Unavailable,
-                "The node has stopped; nothing was written. Ask another node."
-            ),
+            CopyRefusal.Superseded => Refusals.Superseded,
+            CopyRefusal.NotWritable or CopyRefusal.Unreadable when parts.IsClosed => Refusals.Stopped,
             CopyRefusal.NotWritable when reason != StoreWrite.Failed => new(
                 ReasonOf(reason),
                 parts.Store.State.Problem
@@ -462,11 +450,8 @@ internal sealed partial class Coordinator
                 NotDoneReason.ReadOnly,
                 "The disk of the owner that coordinated it did not give what the key holds; nothing was written."
             ),
-            CopyRefusal.Overtaken => new(NotDoneReason.Unavailable, "The owners of the key have changed meanwhile."),
-            CopyRefusal.TooLate => new(
-                NotDoneReason.Unavailable,
-                "The owner that coordinated it could not begin in time; nothing was written."
-            ),
+            CopyRefusal.Overtaken => Refusals.OwnersChanged,
+            CopyRefusal.TooLate => Refusals.LateWrite,
             _ => throw new InvalidOperationException($"unknown refusal {local.Refusal}"),
         };
 

@@ -5,6 +5,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
@@ -57,7 +58,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
             if (!reading.Newer.IsThere || await parts.LearnAsync(reading.Newer, deadline) is not { } newer)
             {
-                return new ReadOutcome.Unavailable(needed, reading.Answers, reading.Detail);
+                return reading.Failure(needed);
             }
 
             cluster = newer;
@@ -130,10 +131,11 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             {
                 return await IsOvertakenAsync(reading.Newer, deadline)
                     ? null
-                    : new WriteOutcome.NotDone(
-                        NotDoneReason.Unavailable,
-                        $"A delete without a context removes what R = {asked} owners hold now, and {reading.Answers} answered. {reading.Detail}"
-                    );
+                    : reading.Transient
+                        ?? new WriteOutcome.NotDone(
+                            NotDoneReason.Unavailable,
+                            $"A delete without a context removes what R = {asked} owners hold now, and {reading.Answers} answered. {reading.Detail}"
+                        );
             }
 
             seen = current.Context;
@@ -207,10 +209,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         if (value is null && reading.IsPartial)
         {
-            return new WriteOutcome.NotDone(
-                NotDoneReason.Unavailable,
-                "A delete removes what the owners hold, and a value of one of them did not arrive in time. Try again, with a longer timeout if the value is large."
-            );
+            return Refusals.LateValue;
         }
 
         if (value is null && held.IsEmpty && reading.Answers >= covering)

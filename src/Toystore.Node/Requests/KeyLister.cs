@@ -96,7 +96,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
 
         return path.IsAtEnd || path.After is not null
             ? PageOf(keys, path, path.IsAtEnd)
-            : new ListOutcome.Unavailable("No key was found in time. Try again with more time.");
+            : new ListOutcome.Unavailable("No key was found in time. Try again with more time.") { IsTransient = true };
     }
 
     private static ListOutcome.Page PageOf(List<ListedKey> found, ListingPath path, bool isLast)

@@ -5,6 +5,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tasks;
 
@@ -21,6 +22,13 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
     /// <summary>The topology under which the read has to start again; set if that is why there is no container.</summary>
     public Newer Newer { get; init; }
 
+    /// <summary>The reason why there is no container, if it is not that too few owners can be reached; null otherwise.</summary>
+    public WriteOutcome.NotDone? Transient
+    {
+        get => Newer.IsThere ? Refusals.OwnersChanged : field;
+        init;
+    }
+
     /// <summary>True if an owner has said that it holds something else, and its container did not arrive in time.</summary>
     public bool IsPartial { get; init; }
 
@@ -32,6 +40,10 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>True if this node is an owner, and the others have decided without its copy, which may hold more.</summary>
     public bool LacksOwnCopy { get; init; }
+
+    /// <summary>Returns the outcome of a read that has no container, and needed so many answers.</summary>
+    public ReadOutcome.Unavailable Failure(int needed) =>
+        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null };
 }
 
 /// <summary>
@@ -223,6 +235,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                         {
                             Container = null,
                             Detail = refusal ?? gathering.Detail,
+                            Transient = gathering.Transient(),
                         };
                 }
             }
@@ -315,6 +328,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             )
             {
                 Newer = written.Newer,
+                Transient = written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded : null,
                 Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
             };
     }

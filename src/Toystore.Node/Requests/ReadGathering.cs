@@ -40,6 +40,7 @@ internal sealed partial class ReadGathering : Gathering
     private OwnerSet _asked;
     private OwnerSet _askedContainer;
     private OwnerSet _askedTooLate;
+    private OwnerSet _overloaded;
     private int _underway;
     private bool _hedged;
     private bool _hedgeDue;
@@ -194,6 +195,25 @@ internal sealed partial class ReadGathering : Gathering
 
     /// <summary>The first problem, in words.</summary>
     public string Detail => _detail ?? "no answer came in time";
+
+    /// <summary>Returns why the read has failed, if overload or this node explains that; null if owners are missing.</summary>
+    public WriteOutcome.NotDone? Transient()
+    {
+        lock (_lock)
+        {
+            var (reachable, wasAnyAskedInTime) = (_fold.Answers + _overloaded.Count, false);
+            for (var owner = 0; owner < _owners; owner++)
+            {
+                reachable += !_expired && _fold.IsAwaited(owner) ? 1 : 0; // the read has ended before this owner could answer
+                wasAnyAskedInTime |= owner != _self && _asked.Has(owner) && !_askedTooLate.Has(owner);
+            }
+
+            return _overloaded.Count > 0 && reachable >= _needed ? Refusals.OwnersOverloaded
+                : _expired && _self >= 0 && _fold.IsAwaited(_self) && reachable + 1 >= _needed ? Refusals.SlowDisk
+                : _askedTooLate.Count > 0 && !wasAnyAskedInTime ? Refusals.LateRequest
+                : null;
+        }
+    }
 
     /// <summary>The topology under which the read has to start again; none if it need not.</summary>
     public Newer Newer
@@ -394,6 +414,11 @@ internal sealed partial class ReadGathering : Gathering
                     if (sent >= _deadline.Timestamp)
                     {
                         _askedTooLate.Add(owner);
+                    }
+
+                    if (reply is PeerReply.Overloaded)
+                    {
+                        _overloaded.Add(owner);
                     }
 
                     break;

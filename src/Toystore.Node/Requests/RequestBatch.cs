@@ -21,12 +21,7 @@ namespace Toystore.Node.Requests;
 /// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/> soon: their time runs from the first one. A read
 /// does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
-internal sealed class RequestBatch(
-    CoordinationParts parts,
-    Coordinator coordinator,
-    RequestMetrics? metrics,
-    WriteDurability? durability = null
-)
+internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
     public const int ValueBytesMax = Replica.Group.ValueBytesMax;
@@ -37,10 +32,7 @@ internal sealed class RequestBatch(
     private const int NoQuestion = -1;
     private const int ReadsAfterRefusal = 200; // that are not asked for in a batch, after an owner could not answer one from memory
 
-    private static readonly WriteOutcome TooLate = new WriteOutcome.NotDone(
-        NotDoneReason.Unavailable,
-        "The node could not begin in time; nothing was written."
-    );
+    private static readonly WriteOutcome TooLate = Refusals.Transient("The node could not begin in time; nothing was written.");
 
     private readonly List<PlainRead> _reads = [];
     private readonly List<int> _places = []; // of the writes: the number in _writes, or the complement of that in _forwarded
@@ -50,16 +42,22 @@ internal sealed class RequestBatch(
     private readonly List<(NodeId Node, bool IsUp, bool IsDown)> _peers = []; // as they were when the batch began
     private ClusterSnapshot? _cluster; // null before the first request
     private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
-    private long _began;
     private UnixTime _now;
     private long _forwardedBytes;
     private int _readsToSkip;
     private int _questionsBefore; // in the last batch
 
-    /// <summary>
-    /// True if the requests have been routed here, by this node or another: they are counted there, and are not sent on.
-    /// </summary>
+    /// <summary>True if the requests have been routed here, by this node or another, and are not sent on.</summary>
     public bool IsRouted { get; init; }
+
+    /// <summary>The timestamp at which the first request joined.</summary>
+    public long Began { get; private set; }
+
+    /// <summary>
+    /// The observer of this node's requests. The caller keeps sampled requests out of the batch, and records the others: only it knows
+    /// which results it uses, and which requests it repeats in another way.
+    /// </summary>
+    public RequestObserver Observer => parts.Observer;
 
     /// <summary>The length of the values to be written, in bytes.</summary>
     public long Bytes => _writes.Bytes + _forwardedBytes;
@@ -168,7 +166,7 @@ internal sealed class RequestBatch(
         }
 
         _cluster = null;
-        var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes) - parts.Time.GetElapsedTime(_began), parts.Time);
+        var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes) - parts.Time.GetElapsedTime(Began), parts.Time);
         if ((within is not null || _places.Count > 0) && deadline.HasPassed(parts.Time))
         {
             // The client may have given up and written the key again, so its writes are not tried in another way either.
@@ -177,19 +175,7 @@ internal sealed class RequestBatch(
             return default;
         }
 
-        if (NeedsOthers)
-        {
-            return EndAsync(cluster, deadline);
-        }
-
-        var writing = _writes.EndHereAsync(cluster, deadline);
-        if (!writing.IsCompletedSuccessfully)
-        {
-            return EndAsync(writing);
-        }
-
-        Count();
-        return default;
+        return NeedsOthers ? EndAsync(cluster, deadline) : _writes.EndHereAsync(cluster, deadline);
     }
 
     /// <summary>
@@ -274,14 +260,6 @@ internal sealed class RequestBatch(
         }
 
         await (_forwarded?.UntilAsync(deadline) ?? default);
-        Count();
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask EndAsync(ValueTask writing)
-    {
-        await writing;
-        Count();
     }
 
     // A batch that nothing has joined does not exist: the next request begins under the topology of its own moment.
@@ -289,28 +267,6 @@ internal sealed class RequestBatch(
     {
         _cluster = _reads.Count + _places.Count == 0 ? null : _cluster;
         return refusal;
-    }
-
-    private void Count()
-    {
-        if (IsRouted)
-        {
-            return;
-        }
-
-        var writes = 0;
-        for (var write = 0; write < _places.Count; write++)
-        {
-            writes += OutcomeOf(write) is null ? 0 : 1; // the others are counted when they are written in another way
-        }
-
-        parts.Counters.CountReads(_reads.Count);
-        parts.Counters.CountWrites(writes);
-        parts.Foreground.Observe(_began);
-        if (metrics is { AreWanted: true })
-        {
-            metrics.RecordDone(_reads.Count, writes, parts.Time.GetElapsedTime(_began).TotalSeconds);
-        }
     }
 
     // Asks another owner for its digest or its last write, if `needed` owners have to know, this one included. Returns false if none is
@@ -438,14 +394,14 @@ internal sealed class RequestBatch(
 
         if (_cluster is null)
         {
-            if (parts.IsInDoubt() || Spans.AreWanted)
+            if (parts.IsInDoubt())
             {
                 return false;
             }
 
             _cluster = parts.Cluster.Now;
             _peers.Clear();
-            _began = parts.Time.GetTimestamp();
+            Began = parts.Time.GetTimestamp();
             _now = UnixTime.From(parts.Time.GetUtcNow());
         }
 

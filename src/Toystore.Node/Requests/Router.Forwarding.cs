@@ -79,7 +79,7 @@ internal sealed partial class Router
         var slot = Slot.Of(key);
         var owners = snapshot.Ring.Owners(slot).Length;
         var asked = snapshot.RemovedOf(slot) & OwnerSet.First(owners);
-        var detail = "";
+        var (detail, isTransient) = ("", true);
         while (asked.Count < owners && !deadline.HasPassed(parts.Time))
         {
             var owner = parts.Choice.Pick(snapshot.Ring.Owners(slot), asked);
@@ -106,6 +106,7 @@ internal sealed partial class Router
             }
 
             detail = $"{node}: {Describe(reply)}";
+            isTransient &= reply is PeerReply.Read or PeerReply.Overloaded or PeerReply.StaleEpoch;
         }
 
         if ((options.Sloppy ?? true) && !deadline.HasPassed(parts.Time))
@@ -117,7 +118,10 @@ internal sealed partial class Router
             options.R ?? snapshot.Ring.QuorumsOf(slot).Reads,
             0,
             $"No owner of the key could coordinate the read. {detail}"
-        );
+        )
+        {
+            IsTransient = isTransient,
+        };
     }
 
     // Returns the topology to go on with if a node has refused a request as sent under an older one. Null if the node has not, or if that
@@ -269,6 +273,7 @@ internal sealed partial class Router
             options.Policy == ConflictPolicy.Replace ? ClusterLevel.OfReplacing
             : (value ?? (options.Update as Update.Swap)?.By)?.ContentEncoding is not null ? ClusterLevel.OfContentEncodings
             : ClusterLevel.First;
+        var isLate = deadline.HasPassed(parts.Time);
         var reply = await parts.Peers.CallAsync(
             node,
             snapshot.EpochOf(Slot.Of(key), level),
@@ -287,7 +292,10 @@ internal sealed partial class Router
             PeerReply.Unreachable or PeerReply.StaleEpoch => new WriteOutcome.NotDone(
                 NotDoneReason.Unavailable,
                 $"{node}: {Describe(reply)}"
-            ),
+            )
+            {
+                IsTransient = isLate || reply is PeerReply.StaleEpoch,
+            },
             PeerReply.Overloaded => new WriteOutcome.NotDone(NotDoneReason.Overloaded, $"{node} is overloaded."),
             PeerReply.Lost or PeerReply.Failed => new WriteOutcome.Unknown(
                 options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(key)).Writes,

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
@@ -33,6 +34,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
+        var request = parts.Observer.Begin(Operation.Get, key);
         options ??= DefaultRead;
         if (options.Policy == ConflictPolicy.Replace)
         {
@@ -41,23 +43,22 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
         if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout)) is { } problem)
         {
-            return new ReadOutcome.Invalid(problem);
+            return request.End(new ReadOutcome.Invalid(problem));
         }
 
         if (!TryEnter())
         {
-            return new ReadOutcome.Overloaded(RetryAfter);
+            return request.End(new ReadOutcome.Overloaded(RetryAfter));
         }
 
         try
         {
-            parts.Counters.CountRead();
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
             var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
             var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
             var outcome = IsInDoubt
-                ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt)
+                ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt) { IsTransient = true }
                 : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
             if (acceptsStale && outcome is ReadOutcome.Unavailable && !IsInDoubt)
             {
@@ -65,14 +66,13 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                 outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;
             }
 
-            parts.Foreground.Observe(began);
-            if (outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded)
-            {
-                parts.Counters.CountFailure();
-            }
-
             cancellationToken.ThrowIfCancellationRequested();
-            return outcome;
+            return request.End(outcome);
+        }
+        catch (Exception mistake)
+        {
+            request.End(mistake);
+            throw;
         }
         finally
         {
@@ -105,40 +105,48 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         var problem = options is { RequestId: not null } or { Context: not null }
             ? "An update takes no request id and no context: sent again it is another update, and it goes by what is there."
             : Problem((update as Update.Swap)?.By);
-        return problem is not null
-            ? new WriteOutcome.Invalid(problem)
-            : NeedsLevel((update as Update.Swap)?.By) ?? await AcceptWriteAsync(key, null, options with { Update = update });
+        var invalid = problem is not null ? new WriteOutcome.Invalid(problem) : NeedsLevel((update as Update.Swap)?.By);
+        return invalid is not null
+            ? parts.Observer.Begin(Operation.Update, key).End(invalid)
+            : await AcceptWriteAsync(key, null, options with { Update = update });
     }
 
     /// <inheritdoc/>
     public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
     {
+        var request = parts.Observer.Begin(Operation.List);
         options ??= DefaultList;
         if (options.Limit is < 1 or > ListOptions.LimitMax)
         {
-            return new ListOutcome.Invalid($"A page has 1 to {ListOptions.LimitMax} keys; {options.Limit} were asked for.");
+            return request.End(new ListOutcome.Invalid($"A page has 1 to {ListOptions.LimitMax} keys; {options.Limit} were asked for."));
         }
 
         if ((Problem(options.Timeout) ?? ProblemOfOrder(options)) is { } problem)
         {
-            return new ListOutcome.Invalid(problem);
+            return request.End(new ListOutcome.Invalid(problem));
         }
 
         if (!TryEnter())
         {
-            return new ListOutcome.Overloaded(RetryAfter);
+            return request.End(new ListOutcome.Overloaded(RetryAfter));
         }
 
         try
         {
-            return IsInDoubt
-                ? new ListOutcome.Unavailable(InDoubt)
+            var outcome = IsInDoubt
+                ? new ListOutcome.Unavailable(InDoubt) { IsTransient = true }
                 : await lister.ListAsync(
                     parts.Cluster.Now,
                     options,
                     Deadline.After(options.Timeout ?? ListTimeout, parts.Time),
                     cancellationToken
                 );
+            return request.End(outcome);
+        }
+        catch (Exception mistake)
+        {
+            request.End(mistake);
+            throw;
         }
         finally
         {
@@ -156,14 +164,19 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome> AcceptWriteAsync(Key key, Value? value, WriteOptions options)
     {
+        var operation =
+            options.Update is not null ? Operation.Update
+            : value is null ? Operation.Delete
+            : Operation.Put;
+        var request = parts.Observer.Begin(operation, key);
         if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout) ?? Problem(value)) is { } problem)
         {
-            return new WriteOutcome.Invalid(problem);
+            return request.End(new WriteOutcome.Invalid(problem));
         }
 
         if ((NeedsLevel(value) ?? NeedsLevel(options.Policy)) is { } tooEarly)
         {
-            return tooEarly;
+            return request.End(tooEarly);
         }
 
         var bytes = options.Update is Update.Overwrite { Bytes.Length: > 0 } over
@@ -171,46 +184,44 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             : value?.Bytes.Length ?? 0;
         if (bytes > parts.Limits.ValueBytesMax)
         {
-            return new WriteOutcome.NotDone(
-                NotDoneReason.TooLarge,
-                $"The value has {bytes} bytes; this cluster takes {parts.Limits.ValueBytesMax}."
+            return request.End(
+                new WriteOutcome.NotDone(
+                    NotDoneReason.TooLarge,
+                    $"The value has {bytes} bytes; this cluster takes {parts.Limits.ValueBytesMax}."
+                )
             );
         }
 
         if (!TryEnter())
         {
-            return new WriteOutcome.NotDone(
-                NotDoneReason.Overloaded,
-                $"{parts.Limits.RequestsMax} requests are under way at this node already."
+            return request.End(
+                new WriteOutcome.NotDone(
+                    NotDoneReason.Overloaded,
+                    $"{parts.Limits.RequestsMax} requests are under way at this node already."
+                )
             );
         }
 
         try
         {
-            parts.Counters.CountWrite();
-            var began = parts.Time.GetTimestamp();
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
-            var outcome = IsInDoubt
-                ? new WriteOutcome.NotDone(NotDoneReason.Unavailable, InDoubt)
-                : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
+            var outcome = IsInDoubt ? Refusals.Transient(InDoubt) : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
             while (outcome is null)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
                 outcome = deadline.HasPassed(parts.Time)
-                    ? new WriteOutcome.NotDone(
-                        NotDoneReason.Unavailable,
+                    ? Refusals.Transient(
                         "The owners of the key changed while it was to be written, and the time was up; nothing was written."
                     )
                     : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
             }
 
-            parts.Foreground.Observe(began);
-            if (outcome is WriteOutcome.NotDone or WriteOutcome.Unknown)
-            {
-                parts.Counters.CountFailure();
-            }
-
-            return outcome;
+            return request.End(outcome);
+        }
+        catch (Exception mistake)
+        {
+            request.End(mistake);
+            throw;
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -29,9 +30,10 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     )
     {
         // Values that need no context come from the Redis door, which has tried them in its own batches. A delete that is not told what it
-        // replaces has to read that.
+        // replaces has to read that. A sampled write needs spans of its own.
         if (
             !parts.BatchesSingleWrites
+            || Spans.Current is not null
             || (value is null ? covers == Coverage.Seen && options.Context is null : options.OmitsContext)
             || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
             || options is not { W: null, RequestId: null, Sloppy: not false }
@@ -57,7 +59,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     }
 
     private static SharedBatches Batches(CoordinationParts parts, Coordinator coordinator, WriteDurability durability) =>
-        new(last => last ?? new RequestBatch(parts, coordinator, metrics: null, durability) { IsRouted = true }, parts.Time);
+        new(last => last ?? new RequestBatch(parts, coordinator, durability) { IsRouted = true }, parts.Time);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private static async ValueTask<WriteOutcome?> EndAsync(SharedBatches.Batch batch)

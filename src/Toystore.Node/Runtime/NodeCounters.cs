@@ -47,15 +47,14 @@ internal sealed class NodeCounters
 
     public void CountStale() => Interlocked.Increment(ref _stale);
 
-    public void CountRead() => Interlocked.Increment(ref _reads);
-
-    public void CountWrite() => Interlocked.Increment(ref _writes);
-
-    public void CountReads(long count) => Interlocked.Add(ref _reads, count);
-
-    public void CountWrites(long count) => Interlocked.Add(ref _writes, count);
-
-    public void CountFailure() => Interlocked.Increment(ref _failures);
+    public void CountRequests(bool areWrites, long count, bool haveFailed)
+    {
+        Interlocked.Add(ref areWrites ? ref _writes : ref _reads, count);
+        if (haveFailed)
+        {
+            Interlocked.Add(ref _failures, count);
+        }
+    }
 
     public void CountReadRepair() => Interlocked.Increment(ref _readRepairs);
 

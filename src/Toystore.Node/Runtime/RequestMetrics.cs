@@ -11,12 +11,6 @@ internal sealed class RequestMetrics
     /// <summary>The tag that gives the reason of a failure; absent after a success.</summary>
     public const string Error = "error.type";
 
-    /// <summary>The name of a read.</summary>
-    public const string Get = "get";
-
-    /// <summary>The name of a write of a value.</summary>
-    public const string Put = "put";
-
     // The boundaries of OpenTelemetry's db.client.operation.duration, and some between them: most requests take less than a millisecond.
     private static readonly double[] Seconds = [0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
@@ -64,33 +58,17 @@ internal sealed class RequestMetrics
     /// <summary>True if anybody listens to these metrics.</summary>
     public bool AreWanted => _duration.Enabled;
 
-    /// <summary>Records reads and writes that were done together, within so many seconds.</summary>
-    public void RecordDone(int reads, int writes, double seconds)
-    {
-        for (var read = 0; read < reads; read++)
-        {
-            Record(Get, seconds, error: null);
-        }
-
-        for (var write = 0; write < writes; write++)
-        {
-            Record(Put, seconds, error: null);
-        }
-    }
-
-    /// <summary>Records a request that has ended.</summary>
+    /// <summary>Records requests that have ended alike.</summary>
     /// <param name="operation">The name of the operation.</param>
-    /// <param name="seconds">The duration of the request, in seconds.</param>
+    /// <param name="requests">The number of requests.</param>
+    /// <param name="seconds">The duration of each, in seconds.</param>
     /// <param name="error">The reason of a failure; null after a success.</param>
-    public void Record(string operation, double seconds, string? error)
+    public void Record(string operation, int requests, double seconds, string? error)
     {
-        if (error is null)
+        ReadOnlySpan<KeyValuePair<string, object?>> tags = [new(Operation, operation), new(Error, error)];
+        for (var request = 0; request < requests; request++)
         {
-            _duration.Record(seconds, new KeyValuePair<string, object?>(Operation, operation));
-        }
-        else
-        {
-            _duration.Record(seconds, new(Operation, operation), new KeyValuePair<string, object?>(Error, error));
+            _duration.Record(seconds, error is null ? tags[..1] : tags);
         }
     }
 }

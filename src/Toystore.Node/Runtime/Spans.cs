@@ -30,23 +30,23 @@ internal static class Spans
     public static Activity? Current =>
         Source.HasListeners() && Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } span ? span : null;
 
+    /// <summary>Asks the sampler, and returns a span that is not started yet; null if nobody wants it.</summary>
+    public static Activity? Create(string name, ActivityKind kind) =>
+        Source.CreateActivity(name, kind) is { IsAllDataRequested: true } span ? span : null;
+
     /// <summary>Starts the span of a client's request. Dispose of the span when the request has ended, here and below.</summary>
-    /// <param name="operation">The name of the operation, as in <see cref="RequestMetrics"/>.</param>
+    /// <param name="span">A span from <see cref="Create"/>, with the name of the operation.</param>
     /// <param name="self">This node.</param>
-    /// <param name="key">The key of the request; null for a listing.</param>
-    public static Activity? OfRequest(string operation, NodeId self, Key? key)
+    /// <param name="key">The key of the request; null if it has none.</param>
+    public static Activity StartRequest(this Activity span, NodeId self, Key? key)
     {
-        var span = Source.StartActivity(operation, Activity.Current is null ? ActivityKind.Server : ActivityKind.Internal);
-        if (span is { IsAllDataRequested: true })
+        span.SetTag("db.system.name", "toystore").SetTag(RequestMetrics.Operation, span.OperationName).SetTag(Node, self.ToString());
+        if (key is { Length: > 0 } named)
         {
-            span.SetTag("db.system.name", "toystore").SetTag(RequestMetrics.Operation, operation).SetTag(Node, self.ToString());
-            if (key is { Length: > 0 } named)
-            {
-                span.SetSlot(Slot.Of(named));
-            }
+            span.SetSlot(Slot.Of(named));
         }
 
-        return span;
+        return span.Start();
     }
 
     /// <summary>Starts the span of a call from this node to another one.</summary>

@@ -17,7 +17,10 @@ internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider 
 
     private static readonly ListOutcome OutOfTime = new ListOutcome.Unavailable(
         "No key that this user may read was found in time. Ask for a longer prefix, or with more time."
-    );
+    )
+    {
+        IsTransient = true,
+    };
 
     private readonly long _began = time.GetTimestamp();
 

@@ -30,17 +30,24 @@ internal static class HttpSpans
 
         _ = ActivityContext.TryParse(request.Headers.TraceParent, request.Headers.TraceState, isRemote: true, out var client);
         var span = Source.StartActivity($"{request.Method} {route}", ActivityKind.Server, client);
-        return span?.SetTag("http.request.method", request.Method).SetTag("http.route", route).SetTag("url.scheme", request.Scheme);
+        return span is { IsAllDataRequested: true }
+            ? span.SetTag("http.request.method", request.Method).SetTag("http.route", route).SetTag("url.scheme", request.Scheme)
+            : span; // it only tells the spans below that the request is not sampled
     }
 
     /// <summary>Notes the status of the response in a request's span.</summary>
     public static void End(Activity? span, HttpContext context)
     {
+        if (span is not { IsAllDataRequested: true })
+        {
+            return;
+        }
+
         var status = context.Response.StatusCode;
-        span?.SetTag("http.response.status_code", status);
+        span.SetTag("http.response.status_code", status);
         if (status >= StatusCodes.Status500InternalServerError)
         {
-            span?.SetStatus(ActivityStatusCode.Error);
+            span.SetStatus(ActivityStatusCode.Error);
         }
     }
 

@@ -16,8 +16,9 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, Keyspac
 {
     private const int IdLength = 40;
 
-    private static readonly Reply Nobody = new Reply.Error(
-        "CLUSTERDOWN No member is known here that takes Redis clients. Is the node still starting, or has no member a redis address?"
+    private static readonly Reply Nobody = Errors.Of(
+        ErrorCause.Transient,
+        "No member is known here that takes Redis clients. Is the node still starting, or has no member a redis address?"
     );
 
     public IEnumerable<Command> All =>

@@ -30,7 +30,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             Alone("scan", -2, ScanAsync),
             Alone("keys", 2, KeysAsync),
             Alone("randomkey", 1, RandomAsync),
-            Alone("dbsize", 1, async (session, _) => await CountAsync(session) is { } size ? new Reply.Integer(size) : Unavailable),
+            Alone("dbsize", 1, (session, _) => SizeAsync(session)),
             Alone("flushall", -1, FlushAsync) with
             {
                 Writes = true,
@@ -41,12 +41,11 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             },
         ];
 
-    /// <summary>The error for a listing that has failed.</summary>
-    public Reply Unavailable =>
-        gone?.Invoke() ?? new Reply.Error("CLUSTERDOWN For some slots too few owners answered in time. Try again when more nodes are up.");
-
     /// <summary>Returns the number of keys in the cluster; null if too few nodes answer, or the client has left.</summary>
-    public async ValueTask<long?> CountAsync(RespSession session)
+    public async ValueTask<long?> CountAsync(RespSession session) => (await SizeAsync(session) as Reply.Integer)?.Value;
+
+    /// <summary>Returns the number of keys in the cluster, or an error.</summary>
+    public async ValueTask<Reply> SizeAsync(RespSession session)
     {
         var count = 0L;
         var problem = await ReadPagesAsync(session, Listing(ListOptions.LimitMax) with { Counts = true }, page =>
@@ -55,7 +54,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             count += page.Count ?? page.Keys.Count;
             return true;
         });
-        return problem is null ? count : null;
+        return problem ?? Reply.Of(count);
     }
 
     /// <summary>Returns the number of keys in one slot, or an error.</summary>
@@ -191,9 +190,10 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var isWhole = true;
         foreach (var from in new[] { start, default })
         {
-            if (await ListAsync(session, Listing(1) with { From = from }) is not ListOutcome.Page page)
+            var listed = await ListAsync(session, Listing(1) with { From = from });
+            if (listed is not ListOutcome.Page page)
             {
-                return Unavailable;
+                return ErrorOf(listed);
             }
 
             if (page.Keys is [var key, ..])
@@ -204,7 +204,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             isWhole = page.Next is null; // otherwise the time was up before a key was found
         }
 
-        return isWhole ? Reply.Null.Instance : Unavailable;
+        return isWhole ? Reply.Null.Instance : Errors.Of(ErrorCause.Transient, "No key was found in time. Try again.");
     }
 
     private async ValueTask<Reply> FlushAsync(RespSession session, RespRequest request)
@@ -216,11 +216,12 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
         if (!await session.Caller.KeepAsync(session.Caller.Entry(request.Text(0).ToLowerInvariant(), "ordered")))
         {
-            return new Reply.Error($"TRYAGAIN {NotAllowedException.UnloggedText}");
+            return Errors.Of(ErrorCause.Busy, NotAllowedException.UnloggedText);
         }
 
         // The deletes go on if the client leaves, as any other write does.
-        for (var options = Listing(ListOptions.LimitMax); await store.ListAsync(options) is ListOutcome.Page page; )
+        ListOutcome listed;
+        for (var options = Listing(ListOptions.LimitMax); (listed = await store.ListAsync(options)) is ListOutcome.Page page; )
         {
             Reply? problem = null;
             await Parallel.ForEachAsync(page.Keys, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce }, async (key, _) =>
@@ -234,13 +235,14 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             options = options with { After = last };
         }
 
-        return Unavailable;
+        return ErrorOf(listed);
     }
 
     // Lists pages of growing size, as long as `wantsMore` says so and the client is there. Returns an error if that ends early.
     private async ValueTask<Reply?> ReadPagesAsync(RespSession session, ListOptions options, Func<ListOutcome.Page, bool> wantsMore)
     {
-        while (await ListAsync(session, options) is ListOutcome.Page page)
+        ListOutcome listed;
+        while ((listed = await ListAsync(session, options)) is ListOutcome.Page page)
         {
             if (!wantsMore(page) || page.Next is not { } last)
             {
@@ -255,8 +257,10 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             options = options with { After = last, Counts = false, Limit = Math.Min(4 * options.Limit, ListOptions.LimitMax) };
         }
 
-        return Unavailable;
+        return ErrorOf(listed);
     }
+
+    private Reply ErrorOf(ListOutcome failure) => gone?.Invoke() ?? Errors.Of(failure);
 
     // Copies the keys, since each would keep its whole page in memory.
     private static IEnumerable<Reply> Shown(IEnumerable<Key> keys, ReplyLimit limit) =>

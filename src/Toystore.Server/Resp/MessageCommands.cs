@@ -14,8 +14,9 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
 {
     private static readonly byte[] Every = "*"u8.ToArray();
 
-    private static readonly Reply NotReady = new Reply.Error(
-        "CLUSTERDOWN The node is starting, and reaches no others yet. Nothing was sent."
+    private static readonly Reply NotReady = Errors.Of(
+        ErrorCause.Transient,
+        "The node is starting, and reaches no others yet. Nothing was sent."
     );
 
     public IEnumerable<Command> All =>

@@ -56,7 +56,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         problem =
             commands is not null ? null
             : node is null ? OnlyStrings
-            : new Reply.Error($"CLUSTERDOWN {detail}");
+            : Errors.Of(ErrorCause.Transient, detail);
         return commands;
     }
 

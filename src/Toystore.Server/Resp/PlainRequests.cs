@@ -115,7 +115,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     public async Task EndAsync(Task batches, RespSession session)
     {
         await batches;
-        if (!AreDone)
+        var areDone = AreDone;
+        Record(areDone);
+        if (!areDone)
         {
             await ReplaceAsync(session);
         }
@@ -204,6 +206,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             _batches.Add(batch);
         }
 
+        if (entry.IsFirst)
+        {
+            (entry.Writes ? batch.Requests.Observer.Puts : batch.Requests.Observer.Gets).Skip();
+        }
+
         _entries.Add(entry with { Batch = batch.Requests, Number = batch.Count++ });
         return true;
     }
@@ -278,7 +285,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         }
 
         Span<byte> buffer = stackalloc byte[RecordFormat.SmallBytesMax];
-        var read = batch.Requests.TryRead(key, buffer, out var value);
+        var value = default(Range);
+        var read = IsSampled(entry, batch.Requests.Observer.Gets) ? BatchRead.NotTaken : batch.Requests.TryRead(key, buffer, out value);
         if (read == BatchRead.Awaited)
         {
             _awaitedBytes += RequestBatch.SentValueBytesMax; // ReplaceAsync writes it
@@ -358,7 +366,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private bool TryAddWrite(DoorBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
         Key.TryCreate(entry.Request[entry.Word], out var key)
         && batches.Open(key, writes: true) is { } batch
-        && Note(batch, entry, batch.Requests.TryWrite(key, value, expiry));
+        && Note(batch, entry, !IsSampled(entry, batch.Requests.Observer.Puts) && batch.Requests.TryWrite(key, value, expiry));
 
     private void WriteOk()
     {

@@ -54,7 +54,7 @@ internal sealed class RespDoor : ConnectionHandler
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+')[0]
             ?? "0";
-        Func<Reply?> gone = () => node is { IsGone: true } ? new Reply.Error($"CLUSTERDOWN {node.Problem}") : null;
+        Func<Reply?> gone = () => node is { IsGone: true } ? Errors.Of(ErrorCause.Transient, node.Problem!) : null;
         var keyspace = new KeyspaceCommands(store, gone);
         var listeners = node?.Listeners ?? new Listeners();
         var alone = node is null ? new Publisher(listeners, static _ => []) : null;

@@ -227,7 +227,8 @@ internal static class OutcomeCodec
             case NotFound:
                 return new Toystore.ReadOutcome.NotFound(OptionalContext(ref from)) { StandIns = from.U8() };
             case Unavailable:
-                return new Toystore.ReadOutcome.Unavailable(from.I32(), from.I32(), from.Text());
+                var (needed, got, detail) = (from.I32(), from.I32(), from.Text());
+                return new Toystore.ReadOutcome.Unavailable(needed, got, detail) { IsTransient = IsTransient(detail) };
             case ReadOverloaded:
                 return new Toystore.ReadOutcome.Overloaded(TimeSpan.FromTicks(from.I64()));
             case ReadInvalid:
@@ -297,7 +298,8 @@ internal static class OutcomeCodec
             case PreconditionFailed:
                 return new Toystore.WriteOutcome.PreconditionFailed(OptionalContext(ref from));
             case NotDone:
-                return new Toystore.WriteOutcome.NotDone((NotDoneReason)from.U8((int)NotDoneReason.OutOfRange), from.Text());
+                var (reason, detail) = ((NotDoneReason)from.U8((int)NotDoneReason.OutOfRange), from.Text());
+                return new Toystore.WriteOutcome.NotDone(reason, detail) { IsTransient = IsTransient(detail) };
             case Unknown:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text());
             case UnknownWithContext:
@@ -346,6 +348,8 @@ internal static class OutcomeCodec
     /// <summary>Returns an upper bound for the encoded size of write options, in bytes.</summary>
     public static long SizeBound(WriteOptions options) =>
         96 + SizeBound(options.Context) + SizeBound((options.Precondition as Toystore.Precondition.Unchanged)?.Since);
+
+    private static bool IsTransient(string detail) => Refusals.Find(detail) is { IsTransient: true };
 
     private static long SizeBound(ContextToken? context) => 8 + (3L * (context?.Text?.Length ?? 0));
 

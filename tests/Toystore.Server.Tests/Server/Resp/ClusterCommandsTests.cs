@@ -92,7 +92,7 @@ public sealed class ClusterCommandsTests
     public async Task Who_knows_no_member_says_so()
     {
         await using var client = Node("n1").Connect();
-        Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);
+        Assert.StartsWith("-TRYAGAIN", await client.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);
     }
 
     private static async Task<string> MasterAsync(RespServer node, string from)

@@ -5,6 +5,8 @@ using Toystore.Core.Placement;
 using Toystore.Server.Access;
 using Toystore.Server.Resp;
 using CommandException = Toystore.Commands.CommandException;
+using ErrorCause = Toystore.Commands.ErrorCause;
+using Errors = Toystore.Commands.Errors;
 using Reply = Toystore.Commands.Reply;
 
 namespace Toystore.Tests.Server.Resp;
@@ -54,7 +56,16 @@ public sealed class KeyspaceCommandsTests
     public async Task A_search_for_any_key_that_was_not_finished_does_not_say_that_there_is_none()
     {
         _store.NextList = new ListOutcome.Page([], "k");
-        Assert.Equal(new KeyspaceCommands(_store).Unavailable, await AskAsync("randomkey"));
+        Assert.Equal(ErrorCause.Transient, Assert.IsType<Reply.Error>(await AskAsync("randomkey")).Cause);
+    }
+
+    [Fact]
+    public async Task A_listing_that_fails_says_why()
+    {
+        _store.NextList = new ListOutcome.Overloaded(TimeSpan.Zero);
+        Assert.Equal(Errors.Overloaded, await AskAsync("dbsize"));
+        _store.NextList = new ListOutcome.Unavailable("1 of R = 2 owners answered.");
+        Assert.Equal("CLUSTERDOWN 1 of R = 2 owners answered.", Assert.IsType<Reply.Error>(await AskAsync("keys", "*")).Text);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class LeavingNodeTests : IAsyncLifetime
         string[] requests = ["SUBSCRIBE news", "PUBLISH news 1", "PUBSUB NUMPAT", "SCAN 0", "DBSIZE", "BLPOP list 0", "CLUSTER SLOTS"];
         foreach (var request in requests)
         {
-            Assert.StartsWith("-CLUSTERDOWN n2 has left the cluster", await client.AskAsync(request), StringComparison.Ordinal);
+            Assert.StartsWith("-TRYAGAIN n2 has left the cluster", await client.AskAsync(request), StringComparison.Ordinal);
         }
     }
 

@@ -17,16 +17,15 @@ public sealed class LoadHistoryTests : IAsyncDisposable
     [Fact]
     public void A_sample_says_what_happened_since_the_one_before()
     {
-        _counters.CountRead();
+        _counters.CountRequests(areWrites: false, 1, haveFailed: false);
         using var events = new LoadHistory(_counters, _latencies, _store, () => _process, _time);
         for (var i = 0; i < 20; i++)
         {
-            _counters.CountRead();
-            _counters.CountWrite();
+            _counters.CountRequests(areWrites: false, 1, haveFailed: false);
+            _counters.CountRequests(areWrites: true, 1, haveFailed: i == 0);
             _latencies.Count(TimeSpan.FromMicroseconds(i < 11 ? 10 : 15));
         }
 
-        _counters.CountFailure();
         _process = new ProcessFigures(7, 8, 2000, 0);
         _time.Advance(LoadHistory.Interval * 2);
         var samples = events.Since(DateTimeOffset.MinValue);

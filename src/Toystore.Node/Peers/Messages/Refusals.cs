@@ -1,0 +1,69 @@
+namespace Toystore.Node.Peers.Messages;
+
+/// <summary>
+/// The refusals whose cause the peer protocol has no field for. The node that receives one recognizes it by its text, also if it comes
+/// from an older release, so these texts are part of the protocol.
+/// </summary>
+internal static class Refusals
+{
+    /// <summary>The refusal of a node that has not heard from another member since it started.</summary>
+    public static readonly WriteOutcome.NotDone JustStarted = Transient(
+        "This node has just started, and takes no write before it has heard from another member; nothing was written."
+    );
+
+    /// <summary>The refusal of a node that has closed its store.</summary>
+    public static readonly WriteOutcome.NotDone Stopped = Transient("The node has stopped; nothing was written. Ask another node.");
+
+    /// <summary>The refusal of a request whose slot has moved, if the new topology does not arrive in time.</summary>
+    public static readonly WriteOutcome.NotDone OwnersChanged = Transient("The owners of the key have changed meanwhile.");
+
+    /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
+    public static readonly WriteOutcome.NotDone LateWrite = Transient(
+        "The owner that coordinated it could not begin in time; nothing was written."
+    );
+
+    /// <summary>The refusal of a request whose deadline passed before any other owner was asked.</summary>
+    public static readonly WriteOutcome.NotDone LateRequest = Transient("The request timed out before it could begin; nothing was done.");
+
+    /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
+    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.");
+
+    /// <summary>The refusal of a request that missed its quorum only because its coordinator's own disk was slow.</summary>
+    public static readonly WriteOutcome.NotDone SlowDisk = Transient("The node could not read its disk in time; nothing was done.");
+
+    /// <summary>The refusal of a write that another one has replaced between two of its tries.</summary>
+    public static readonly WriteOutcome.NotDone Superseded = Transient(
+        "What it had stored at first was read and replaced before all owners had it, or cannot be told from other values that nobody has replaced."
+    );
+
+    /// <summary>The refusal of a delete that could not fetch a value that it would remove.</summary>
+    public static readonly WriteOutcome.NotDone LateValue = Transient(
+        "A delete removes what the owners hold, and a value of one of them did not arrive in time. Try again, with a longer timeout if the value is large."
+    );
+
+    /// <summary>The refusal of a write to a key with too many concurrent values.</summary>
+    public static readonly WriteOutcome.NotDone TooManySiblings = new(
+        NotDoneReason.TooManySiblings,
+        "The key has too many values that were written without having seen each other. Read it, decide what it should be, and write that with the context of the read."
+    );
+
+    private static readonly WriteOutcome.NotDone[] All =
+    [
+        JustStarted,
+        Stopped,
+        OwnersChanged,
+        LateWrite,
+        LateRequest,
+        OwnersOverloaded,
+        SlowDisk,
+        Superseded,
+        LateValue,
+        TooManySiblings,
+    ];
+
+    /// <summary>Returns the refusal that a peer means by a text; null if it is none of these.</summary>
+    public static WriteOutcome.NotDone? Find(string detail) => Array.Find(All, refusal => refusal.Detail == detail);
+
+    /// <summary>Returns a transient refusal. Only those of this class are still transient when another node receives them.</summary>
+    public static WriteOutcome.NotDone Transient(string detail) => new(NotDoneReason.Unavailable, detail) { IsTransient = true };
+}

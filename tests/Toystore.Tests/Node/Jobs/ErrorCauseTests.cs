@@ -1,0 +1,113 @@
+using Toystore.Commands;
+using Toystore.Core.Bytes;
+using Toystore.Node;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Jobs;
+
+/// <summary>The causes of errors: which word a Redis client gets, and what is left of a cause after the way between nodes.</summary>
+public sealed class ErrorCauseTests
+{
+    private const string Started =
+        "This node has just started, and takes no write before it has heard from another member; nothing was written.";
+
+    [Theory]
+    [InlineData("CLUSTERDOWN Too few owners.", "CLUSTERDOWN", "Unavailable")]
+    [InlineData("TRYAGAIN n2 is overloaded.", "TRYAGAIN", "Busy")]
+    [InlineData("OOM The disk is full.", "OOM", "DiskFull")]
+    [InlineData("OOM A collection has to fit into 64 MiB.", "OOM", "TooLarge")]
+    [InlineData("OOM A transaction has written more than 64 MiB.", "OOM", "TooLarge")]
+    [InlineData("READONLY The disk takes no writes.", "READONLY", "ReadOnly")]
+    [InlineData("UNKNOWN It may or may not have been done.", "UNKNOWN", "Unknown")]
+    [InlineData("WRONGTYPE The key holds a set.", "WRONGTYPE", "WrongType")]
+    [InlineData($"TRYAGAIN {Started}", "TRYAGAIN", "Transient")]
+    [InlineData($"CLUSTERDOWN {Started}", "TRYAGAIN", "Transient")] // as older nodes send it
+    [InlineData("ERR syntax error", "ERR", "")]
+    [InlineData("UNKNOWNJOB 17", "UNKNOWNJOB", "")]
+    [InlineData("OOM of mine script: e0e1f9fabfc9d4800c877a703b823ac0578ff8db, on @user_script:1.", "OOM", "")]
+    public void The_text_of_a_peer_gets_its_cause_back(string sent, string word, string cause)
+    {
+        var received = Assert.IsType<Reply.Error>(Passed(new Reply.Error(sent)));
+        Assert.Equal((word, cause), (WordOf(received), received.Cause.ToString()));
+    }
+
+    [Fact]
+    public void An_error_among_results_gets_no_cause()
+    {
+        var results = Assert.IsType<Reply.Array>(Passed(new Reply.Array([new Reply.Error("CLUSTERDOWN of a script")])));
+        Assert.Null(Assert.IsType<Reply.Error>(results.Items[0]).Cause);
+    }
+
+    [Fact]
+    public void A_refusal_of_a_peer_is_the_same_error_as_one_of_this_node()
+    {
+        WriteOutcome.NotDone[] refusals = [Refusals.LateWrite, Refusals.OwnersChanged, Refusals.Stopped, Refusals.TooManySiblings];
+        Assert.Equal(["TRYAGAIN", "TRYAGAIN", "TRYAGAIN", "ERR"], refusals.Select(static refusal => WordOf(Errors.Of(refusal))));
+        Assert.All(refusals, static refusal =>
+        {
+            var writer = new FrameWriter();
+            OutcomeCodec.Write(writer, refusal);
+            var reader = new ByteReader(writer.Written);
+            Assert.Equal(Errors.Of(refusal), Errors.Of(OutcomeCodec.WriteOutcome(ref reader)!));
+            Assert.Equal(Errors.Of(refusal), Passed(Errors.Of(refusal)));
+        });
+    }
+
+    [Fact]
+    public void A_transient_refusal_of_elements_is_unavailable_and_not_overloaded() =>
+        Assert.Equal(
+            new ElementWriteOutcome.NotDone(NotDoneReason.Unavailable, Started),
+            CollectionStore.OutcomeOf(Passed(Errors.Of(Refusals.JustStarted)))
+        );
+
+    [Fact]
+    public async Task A_node_that_is_starting_says_to_try_again()
+    {
+        var (store, cancel) = (new WaitingStore("The node is starting."), TestContext.Current.CancellationToken);
+        Reply[] errors =
+        [
+            Errors.Of(await store.GetAsync("k", null, cancel)),
+            Errors.Of(await store.DeleteAsync("k", null, cancel)),
+            Errors.Of(await store.ListAsync(null, cancel)),
+        ];
+        Assert.All(errors, static error => Assert.Equal("TRYAGAIN The node is starting.", ((Reply.Error)error).Text));
+    }
+
+    [Theory]
+    [InlineData(Passage.Overload, Passage.Overload, "TRYAGAIN")]
+    [InlineData(Passage.Refuse, Passage.Overload, "TRYAGAIN")]
+    [InlineData(Passage.Refuse, Passage.Refuse, "CLUSTERDOWN")]
+    [InlineData(Passage.LoseRequest, Passage.LoseRequest, "CLUSTERDOWN")]
+    public void A_read_is_CLUSTERDOWN_only_if_too_few_owners_can_be_reached(Passage toSecond, Passage toThird, string word) =>
+        TestCluster.Run(async cluster =>
+        {
+            (cluster.Link(0, 1).Rule, cluster.Link(0, 2).Rule) = (_ => toSecond, _ => toThird);
+            Assert.Equal(word, WordOf(Errors.Of(Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("k")))));
+        });
+
+    [Fact]
+    public void A_read_that_waits_for_the_disk_of_its_own_node_says_to_try_again() =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1), async cluster =>
+        {
+            cluster.Nodes[0].Store.HoldReads();
+            Assert.Equal(Errors.Of(Refusals.SlowDisk), Errors.Of(await cluster[0].GetAsync("k")));
+            cluster.Nodes[0].Store.ReleaseReads();
+        });
+
+    [Fact]
+    public void A_batch_that_begins_too_late_says_to_try_again() =>
+        TestCluster.Run(async cluster =>
+        {
+            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
+            Assert.True(batch.TryWrite("lww:k", "v"u8.ToArray()));
+            await cluster.PassAsync(10_000);
+            await batch.EndAsync();
+            Assert.Equal("TRYAGAIN", WordOf(Errors.Of(batch.OutcomeOf(0)!)));
+        });
+
+    private static Reply Passed(Reply reply) => JobCodec.DecodeReplies(JobCodec.Encode([reply]))![0];
+
+    private static string WordOf(Reply error) => ((Reply.Error)error).Text.Split(' ')[0];
+}
