@@ -15,7 +15,8 @@ namespace Toystore.Storage.Rocks;
 /// <para>
 /// Records lie in native memory, and the index has no references, so the garbage collector has nothing to follow. The oldest record is
 /// evicted first; one that was used since its last turn gets another, and so does any while removed entries take up much room. Each new
-/// key of a slot that is not whole leaves one: the entry that said that it has no record.
+/// key of a slot that is not whole leaves one: the entry that said that it has no record. Deletes free removed entries
+/// sooner, so that expired records do not fill the table.
 /// </para>
 /// <para>
 /// A slot is <em>whole</em> from the moment at which the database has none of its records until one of them is evicted or does not fit.
@@ -31,6 +32,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private const int PrefetchedAtOnce = 32;
     private const int PrefetchedSlots = 8;
     private const int RemovedPart = 32; // of the memory, from which on removed entries are freed before others are evicted
+    private const int TurnsForDelete = 8; // entries that are looked at for each delete, while a quarter of the memory is removed
     private const int TurnsMax = 64; // records that one eviction passes over
 
     // Guards all fields below, and the entries.
@@ -166,7 +168,12 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 }
 
                 var name = new RecordName(change.Key);
-                if (change.Delete || Suits(change))
+                if (change.Delete)
+                {
+                    Remove(_index.Find(name));
+                    FreeRemoved();
+                }
+                else if (Suits(change))
                 {
                     Put(name, change.Bytes.Span, areSaved);
                 }
@@ -404,11 +411,32 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
             _slots[entry->Slot].IsWhole &= entry->IsRemoved || entry->Length == 0;
             Remove(entry);
-            (_bytes, _removedBytes) = (_bytes - entry->Cost, _removedBytes - entry->Cost);
-            NativeMemory.Free(entry);
+            Free(entry);
         }
 
         return true;
+    }
+
+    private void FreeRemoved()
+    {
+        for (var turns = 0; turns < TurnsForDelete && _removedBytes > _bytes / 4; turns++)
+        {
+            var entry = TakeOldest();
+            if (entry->IsRemoved && !entry->IsUnsaved)
+            {
+                Free(entry);
+            }
+            else
+            {
+                AddNewest(entry);
+            }
+        }
+    }
+
+    private void Free(RecordEntry* removed)
+    {
+        (_bytes, _removedBytes) = (_bytes - removed->Cost, _removedBytes - removed->Cost);
+        NativeMemory.Free(removed);
     }
 
     private RecordEntry* TakeOldest()

@@ -78,7 +78,9 @@ internal sealed unsafe partial class Shard
         Span<byte> start = [StoreKeyBytes.Names, .. from.SequenceCompareTo(prefix) > 0 ? from : prefix];
         var end = stackalloc byte[1 + Key.BytesMax];
         var endLength = WriteEnd(prefix, new Span<byte>(end, 1 + Key.BytesMax));
-        using var cursor = new ShardCursor(this, snapshot: null, end, endLength, readAheadBytes: 0);
+
+        // The first names of a prefix are a lookup, of the elements of a small collection, say. Hundreds of those share a block.
+        using var cursor = new ShardCursor(this, snapshot: null, end, endLength, readAheadBytes: 0, fillsCache: from.IsEmpty);
         for (cursor.Seek(start); cursor.IsValid && names.Count < max; cursor.Next())
         {
             if (cursor.Key.Length > 1) // not the mark

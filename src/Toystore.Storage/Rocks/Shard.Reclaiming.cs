@@ -2,15 +2,17 @@ using System.Globalization;
 
 namespace Toystore.Storage.Rocks;
 
-// Gives back the room of removed records on a full disk. RocksDB merges files when writes have piled up, and a full disk gets none.
+// Gives back the room of removed records by merging all files: soon on a full disk, otherwise when the ReclaimPolicy says so. RocksDB
+// merges files when writes have piled up, and a full disk gets none.
 internal sealed unsafe partial class Shard
 {
     private const long StepBytesUsual = 25L * (64 << 20); // rocksdb/advanced_options.h, max_compaction_bytes
+    private const string SortedBytes = "rocksdb.live-sst-files-size";
     private const int PausesPerPass = 4; // each pass may write all files again
     private static readonly TimeSpan PauseLeast = TimeSpan.FromSeconds(1);
 
     private readonly object _reclaiming = new(); // guards the two fields below
-    private bool _hasRemoved;
+    private bool _isUrgent; // records were removed on a full disk
     private bool _isReclaiming;
     private volatile bool _isClosing;
     private volatile bool _hasFailedToReclaim; // a pass has filled the disk to its last byte, and the next one would as well
@@ -18,30 +20,30 @@ internal sealed unsafe partial class Shard
     /// <summary>Notes that the disk has its reserve again.</summary>
     public void NoteRoom() => _hasFailedToReclaim = false;
 
-    /// <summary>Notes a removal on a full disk, and has all files merged in the background. Requires the pen.</summary>
-    /// <param name="stepBytes">The size of the files that one step may merge. Their room is needed a second time until it ends.</param>
-    /// <param name="time">The clock that measures a pass.</param>
-    public void Reclaim(long stepBytes, TimeProvider time)
+    /// <summary>Notes a removal, and has all files merged in the background if that is worth it. Requires the pen.</summary>
+    /// <param name="isUrgent">True if the disk is full.</param>
+    /// <param name="reclaiming">The limits of the merge.</param>
+    public void Reclaim(bool isUrgent, Reclaiming reclaiming)
     {
         lock (_reclaiming)
         {
-            _hasRemoved = true;
+            _isUrgent |= isUrgent;
             if (!_isReclaiming && !_hasFailedToReclaim)
             {
-                Begin(ref _isReclaiming, () => ReclaimAll(stepBytes, time));
+                Begin(ref _isReclaiming, () => ReclaimAll(reclaiming));
             }
         }
     }
 
-    private void ReclaimAll(long stepBytes, TimeProvider time)
+    private void ReclaimAll(Reclaiming reclaiming)
     {
         try
         {
-            for (var pause = PauseLeast; IsWantedAfter(pause); )
+            for (var pause = PauseLeast; IsWantedAfter(pause, reclaiming); )
             {
-                var began = time.GetTimestamp();
-                MergeAll(stepBytes);
-                pause = PauseLeast + (PausesPerPass * time.GetElapsedTime(began));
+                var began = reclaiming.Time.GetTimestamp();
+                MergeAll(reclaiming);
+                pause = PauseLeast + (PausesPerPass * reclaiming.Time.GetElapsedTime(began));
             }
         }
         finally
@@ -50,35 +52,52 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    private bool IsWantedAfter(TimeSpan pause)
+    private bool IsWantedAfter(TimeSpan pause, Reclaiming reclaiming)
     {
         lock (_reclaiming)
         {
-            _isReclaiming = !_isClosing && !Monitor.Wait(_reclaiming, pause) && !_isClosing && _hasRemoved && !_hasFailedToReclaim;
-            _hasRemoved = false;
+            var mayMerge = Sleeps(pause);
+            while (mayMerge && !_isUrgent && reclaiming.Policy.IsRemoving)
+            {
+                mayMerge = Sleeps(PauseLeast);
+            }
+
+            _isReclaiming = mayMerge && (_isUrgent || IsWorthMerging(reclaiming));
+            _isUrgent &= _isReclaiming;
             return _isReclaiming;
         }
+
+        bool Sleeps(TimeSpan time) => !_isClosing && !Monitor.Wait(_reclaiming, time) && !_isClosing && !_hasFailedToReclaim;
+    }
+
+    // A merge that is not urgent must not fill the disk, even if it writes everything again before it frees anything.
+    private bool IsWorthMerging(Reclaiming reclaiming)
+    {
+        var used = Property(SortedBytes) + _log!.Length;
+        return used >= _tuning.LogBytesMin / 16 && reclaiming.Policy.IsDue(used) && reclaiming.SpareBytes() >= used;
     }
 
     // Shards take turns, since they share the room.
-    private void MergeAll(long stepBytes)
+    private void MergeAll(Reclaiming reclaiming)
     {
         if (!_tuning.Reclaiming.TryEnter())
         {
-            lock (_reclaiming)
-            {
-                _hasRemoved = true;
-            }
-
             return;
         }
 
         try
         {
-            if (TryEmptyLog() && TrySetStep(stepBytes))
+            lock (_reclaiming)
+            {
+                _isUrgent = false;
+            }
+
+            reclaiming.Policy.NoteMerging();
+            if (TryEmptyLog() && TrySetStep(reclaiming.StepBytes))
             {
                 _hasFailedToReclaim = !TryMerge(null, null, MergeLastLevelIfNeeded);
                 _ = TrySetStep(StepBytesUsual);
+                reclaiming.Policy.NoteMerged(Property(SortedBytes));
             }
         }
         finally
@@ -111,3 +130,10 @@ internal sealed unsafe partial class Shard
         _isClosing = false;
     }
 }
+
+/// <summary>The conditions under which a shard merges all its files.</summary>
+/// <param name="Policy">The judge of merges that are not urgent.</param>
+/// <param name="StepBytes">The size of the files that one step may merge. Their room is needed a second time until it ends.</param>
+/// <param name="SpareBytes">Returns the free space of the disk beyond its reserve.</param>
+/// <param name="Time">The clock that measures a pass.</param>
+internal sealed record Reclaiming(ReclaimPolicy Policy, long StepBytes, Func<long> SpareBytes, TimeProvider Time);

@@ -16,8 +16,9 @@ internal sealed unsafe class ShardCursor : IDisposable
     /// <param name="end">The first key that is out of range. Its memory must stay in place until <see cref="Dispose"/>.</param>
     /// <param name="endLength">The length of that key.</param>
     /// <param name="readAheadBytes">The number of bytes that are read from the disk at a time; 0 lets RocksDB choose.</param>
+    /// <param name="fillsCache">True to keep the blocks that are read in the cache, as a lookup does.</param>
     /// <exception cref="StoreException">The snapshot was lost.</exception>
-    public ShardCursor(Shard shard, ShardSnapshot? snapshot, byte* end, int endLength, int readAheadBytes)
+    public ShardCursor(Shard shard, ShardSnapshot? snapshot, byte* end, int endLength, int readAheadBytes, bool fillsCache = false)
     {
         _lease = shard.Use();
         if (snapshot is { Handle: 0 })
@@ -29,7 +30,7 @@ internal sealed unsafe class ShardCursor : IDisposable
         }
 
         _options = Native.rocksdb_readoptions_create();
-        Native.rocksdb_readoptions_set_fill_cache(_options, 0);
+        Native.rocksdb_readoptions_set_fill_cache(_options, fillsCache ? (byte)1 : (byte)0);
         Native.rocksdb_readoptions_set_iterate_upper_bound(_options, end, (nuint)endLength);
         Native.rocksdb_readoptions_set_readahead_size(_options, (nuint)readAheadBytes);
         if (snapshot is not null)

@@ -1,6 +1,6 @@
 namespace Toystore.Storage.Rocks;
 
-// Refuses writes while the disk is nearly full, and reopens a shard whose disk takes writes again.
+// Refuses writes while the disk is nearly full, starts merges after removals, and reopens a shard whose disk takes writes again.
 internal sealed partial class ShardWriter
 {
     private void RefuseWithoutRoom()
@@ -34,7 +34,16 @@ internal sealed partial class ShardWriter
         _group.RemoveRange(kept, _group.Count - kept);
         if (_group.Exists(static request => !request.HasOnlySystem))
         {
-            _shard.Reclaim(_reserve / 4, _time);
+            _shard.Reclaim(isUrgent: true, _reclaiming);
+        }
+    }
+
+    private void NoteRemoved(int records)
+    {
+        if (records > 0)
+        {
+            _reclaiming.Policy.NoteRemoved(records);
+            _shard.Reclaim(isUrgent: false, _reclaiming);
         }
     }
 

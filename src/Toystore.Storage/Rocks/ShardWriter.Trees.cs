@@ -21,7 +21,8 @@ internal sealed partial class ShardWriter
         visit.Refuse();
     }
 
-    private void ApplyToTrees(WriteRequest request)
+    // Returns the number of keys whose records a batch has removed.
+    private int ApplyToTrees(WriteRequest request)
     {
         if (request.Batch is null)
         {
@@ -30,7 +31,7 @@ internal sealed partial class ShardWriter
                 _trees.Clear(request.Place.Slot);
             }
 
-            return;
+            return 0;
         }
 
         foreach (ref readonly var change in request.Batch.Changes)
@@ -38,13 +39,17 @@ internal sealed partial class ShardWriter
             _trees.Touch(change.Key.Slot);
         }
 
+        var removed = 0;
         foreach (ref readonly var change in request.Batch.Changes)
         {
             if (change.Tree != default && _share.Has(change.Key.Slot))
             {
                 _trees.Apply(change.Tree);
+                removed += change.Delete ? 1 : 0;
             }
         }
+
+        return removed;
     }
 
     // Marks the slots of a request as in doubt, because it is unknown whether it was written.

@@ -43,7 +43,7 @@ internal sealed partial class ShardWriter
     private readonly SlotTrees _trees;
     private readonly DiskRoom _room;
     private readonly long _reserve;
-    private readonly TimeProvider _time;
+    private readonly Reclaiming _reclaiming;
     private readonly WriteTally _tally;
     private readonly WriteTally _syncsAhead;
     private readonly Thread _thread;
@@ -65,9 +65,11 @@ internal sealed partial class ShardWriter
 
     public ShardWriter(Shard shard, ShardShare share, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
     {
-        (_shard, _share, _trees, _room, _reserve, _time) = (shard, share, trees, room, reserve, time);
+        (_shard, _share, _trees, _room, _reserve) = (shard, share, trees, room, reserve);
         shard.Stuck += LookAgain;
         (_tally, _syncsAhead) = (new WriteTally(time), new WriteTally(time));
+        var policy = new ReclaimPolicy(trees, share, () => Written.Bytes, time);
+        _reclaiming = new Reclaiming(policy, reserve / 4, () => room.Free - reserve, time);
         _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{share.Index}") };
         _thread.Start();
     }
@@ -378,13 +380,14 @@ internal sealed partial class ShardWriter
         var took = _tally.End();
         if (error.Kind == NativeErrorKind.None)
         {
-            var bytes = 0L;
+            var (bytes, removed) = (0L, 0);
             foreach (var request in _group)
             {
-                ApplyToTrees(request);
+                removed += ApplyToTrees(request);
                 bytes += request.Bytes;
             }
 
+            NoteRemoved(removed);
             if (_group.Count > 0)
             {
                 _tally.Add(_group.Count, bytes, sync ? took : null);

@@ -14,7 +14,7 @@ public sealed class RecordTableTests : IDisposable
     public void Dispose() => _table.Clear();
 
     [Fact]
-    public void What_was_written_is_read_and_what_was_removed_is_known_to_be_gone()
+    public void What_was_written_is_read_and_what_was_removed_is_forgotten()
     {
         Assert.Null(Read("k"));
         Write("k", "one");
@@ -22,7 +22,24 @@ public sealed class RecordTableTests : IDisposable
         Write("k", "one that is much longer");
         Assert.Equal("one that is much longer", Read("k"));
         Write("k", null);
-        Assert.Equal("", Read("k"));
+        Assert.Null(Read("k"));
+    }
+
+    [Fact]
+    public void Deleted_records_give_their_memory_back()
+    {
+        _table.BeginEmpty();
+        var record = new string('x', 1000);
+        Write("stays", record);
+        var one = _table.Bytes;
+        for (var i = 0; i < 5000; i++)
+        {
+            Write($"k{i}", record);
+            Write($"k{i - 100}", null);
+        }
+
+        Assert.InRange(_table.Bytes, 100 * one, 150 * one);
+        Assert.Equal((record, "", record), (Read("stays"), Read("k4899"), Read("k4900")));
     }
 
     [Fact]
@@ -116,7 +133,7 @@ public sealed class RecordTableTests : IDisposable
         Write("large", new string('x', RecordTable.RecordBytesMax));
         _table.Drop(Slot.Of("dropped"));
         Assert.Empty(Save());
-        Assert.Equal(("", null, ""), (Read("removed"), Read("large"), Read("dropped")));
+        Assert.Equal((null, null, ""), (Read("removed"), Read("large"), Read("dropped")));
     }
 
     [Fact]
