@@ -16,7 +16,7 @@ internal sealed class CollectionParts
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
         Cache = new CollectionCache(seams.CollectionCacheBytes);
         Local = new LocalElements(seams.Store, copies.Replica);
-        Tidier = new CollectionTidier(parts, Local, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
+        Tidier = new CollectionTidier(parts, Local, Cache, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
         var leader = new LeaderParts(
             parts,
             coordinator,

@@ -54,6 +54,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
         _changes = new ChangeParts(_basis, _copies, _healing, _collections, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _collections.Tidier.Note;
+        _healing.Sweeper.IsAhead = () => _collections.Tidier.IsBehind;
         Store = new CollectionStore(_requests.Router, _collections.Commands);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
         Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _collections.Commands);
@@ -65,6 +66,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>Runs Redis commands on collections, transactions and scripts.</summary>
     public CommandRouter Commands => _collections.Commands;
+
+    /// <summary>An estimate of the memory that collections take at this node, in bytes.</summary>
+    public long CollectionBytes => _collections.Cache.Bytes;
 
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }

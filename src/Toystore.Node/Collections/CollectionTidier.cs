@@ -12,13 +12,14 @@ namespace Toystore.Node.Collections;
 
 /// <summary>
 /// Tidies up after collections that have ended without their elements: by expiry, or by a write or delete of their key alone. Once the
-/// floor has passed that, no head can come that shows these elements, and each owner purges its own. Also has concurrent heads merged
-/// into one, so that listings show the key as commands do. Nobody is told when a head is replaced by that of a new collection, so all
-/// elements are looked through after a start, and again after each <c>betweenWalks</c>.
+/// floor has passed that, no head can come that shows these elements, and each owner purges its own, and evicts the collection from
+/// memory. Also has concurrent heads merged into one, so that listings show the key as commands do. Nobody is told when a head is replaced
+/// by that of a new collection, so all elements are looked through after a start, and again after each <c>betweenWalks</c>.
 /// </summary>
 internal sealed class CollectionTidier(
     CoordinationParts parts,
     LocalElements local,
+    CollectionCache cache,
     SlotFloors floors,
     UntidySlots untidy,
     TimeSpan betweenWalks,
@@ -26,16 +27,21 @@ internal sealed class CollectionTidier(
 ) : IBackgroundJob
 {
     private const int NotedMax = 100_000;
+    private const int KeysAtOnce = 128;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Lock _lock = new(); // guards the two fields below
+    private readonly Lock _lock = new(); // guards the three fields below
     private Dictionary<Key, HybridTime> _noted = []; // with the floor that each waits for
     private bool _mayHaveMissed = true; // after a start, and when there was no room for a note
+    private int _notedSinceLook;
     private Task _loop = Task.CompletedTask;
     private long _pausedAt;
     private long _walkedAt;
+
+    /// <summary>True if notes come faster than they are dealt with. One that finds no room costs a look through all elements.</summary>
+    public bool IsBehind => Volatile.Read(ref _notedSinceLook) >= NotedMax / 2;
 
     /// <summary>Notes a key whose collection may have ended, or whose head may have to be written anew.</summary>
     public void Note(Key key) => Note(Key.From(key.Span.ToArray()), default);
@@ -55,6 +61,7 @@ internal sealed class CollectionTidier(
     {
         lock (_lock)
         {
+            _notedSinceLook += floor == default && _notedSinceLook < NotedMax ? 1 : 0;
             _mayHaveMissed |= _noted.Count >= NotedMax;
             if (_noted.Count < NotedMax)
             {
@@ -91,16 +98,13 @@ internal sealed class CollectionTidier(
         {
             due = [.. _noted.Where(each => each.Value <= floors[Slot.Of(each.Key)]).Select(static each => each.Key)];
             due.ForEach(key => _noted.Remove(key));
+            _notedSinceLook = 0;
             walks = (_mayHaveMissed || parts.Time.GetElapsedTime(_walkedAt) >= betweenWalks) && _noted.Count < NotedMax / 2;
             _walkedAt = walks ? parts.Time.GetTimestamp() : _walkedAt;
             _mayHaveMissed &= !walks;
         }
 
-        foreach (var key in due)
-        {
-            await TidyAsync(key, isSuspect: true);
-        }
-
+        await TidyAsync(due.OrderBy(static key => Slot.Of(key).Index), isSuspect: true);
         if (walks && !await WalkAsync())
         {
             lock (_lock)
@@ -122,11 +126,7 @@ internal sealed class CollectionTidier(
                     .Select(static record => ElementKeys.TryGetCollection(record, out var key) ? key : default)
                     .Distinct()
                     .ToList();
-                foreach (var key in keys.Where(static key => key.Length > 0))
-                {
-                    await TidyAsync(key, isSuspect: false);
-                }
-
+                await TidyAsync(keys.Where(static key => key.Length > 0), isSuspect: false);
                 from = from is not null && keys[^1].Length > 0 ? KeyGroups.Beyond(ElementKeys.PrefixOf(keys[^1])) : from;
             }
 
@@ -138,71 +138,149 @@ internal sealed class CollectionTidier(
         }
     }
 
-    // `isSuspect`: true to have the first owner look at the head, even if the key has only one.
-    private async Task TidyAsync(Key key, bool isSuspect)
+    // `isSuspect`: true to have the leader look at a head, even if its key has only one.
+    private async Task TidyAsync(IEnumerable<Key> keys, bool isSuspect)
     {
-        await PauseAsync();
-        var slot = Slot.Of(key);
-        if (!parts.Cluster.Now.Owns(slot))
+        foreach (var some in keys.Chunk(KeysAtOnce))
         {
-            return;
+            var purges = new Dictionary<Key, Purge>();
+            foreach (var key in some)
+            {
+                await PauseAsync();
+                if (await SettleAsync(key, isSuspect) is { } record)
+                {
+                    purges[key] = new Purge(record);
+                }
+            }
+
+            await PurgeAsync(purges);
+        }
+    }
+
+    // Returns the record of a key if it says for good which elements show. Otherwise the key is noted again, unless others own it.
+    private async ValueTask<Container?> SettleAsync(Key key, bool isSuspect)
+    {
+        if (!parts.Cluster.Now.Owns(Slot.Of(key)))
+        {
+            return null;
         }
 
         var (record, unknowing, _) = await parts.Replica.ReadAsync(key, _stopping.Token);
         var isPlain = !isSuspect && record.Siblings is [{ Kind: ValueKind.Collection }];
         var head = CollectionHead.Of(record, UnixTime.From(parts.Time.GetUtcNow()));
-        var isSettled = isPlain || head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
-        var wanted =
-            !isSettled || unknowing || !record.Context.Entries.IsEmpty
-                ? Later(ListedIn(record), head?.AwaitsUntil ?? default)
-                : await PurgeAsync(key, record);
-        if (wanted is { } floor)
+        if (head is null && !unknowing && cache.Find(key) is { Loading.IsCompleted: true })
         {
-            // Floors rise only while somebody waits for them. Concurrent heads that could not be merged are tried again soon.
-            untidy.Note(slot, StoreOrder.HashOf(key), floor);
-            Note(key, !isSettled && record.Siblings.Length > 1 ? default : floor);
+            cache.Remove(key);
         }
+
+        var isSettled = isPlain || head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
+        if (!isSettled || unknowing || !record.Context.Entries.IsEmpty)
+        {
+            // Concurrent heads that could not be merged are tried again soon.
+            Postpone(key, Later(ListedIn(record), head?.AwaitsUntil ?? default), isRetriedSoon: !isSettled && record.Siblings.Length > 1);
+            return null;
+        }
+
+        return record;
     }
 
-    // Purges the elements that no head of a record shows. Returns the floor that the remaining ones wait for; null if there are none.
-    private async Task<HybridTime?> PurgeAsync(Key key, Container head)
+    // Purges the elements that no head of their key shows, and notes the keys again whose elements have to wait for a higher floor.
+    private async Task PurgeAsync(Dictionary<Key, Purge> purges)
     {
-        // A string hides the heads before it for good: whatever replaces it replaces them.
-        var versions = head.Siblings.ToArray();
-        var shown = versions[(Array.FindLastIndex(versions, static version => version.Kind == ValueKind.Bytes) + 1)..]
-            .SelectMany(static version => CollectionHead.Read(version)?.Generations ?? [])
-            .ToHashSet();
-        var (floor, wanted) = (head.Context.Floor, default(HybridTime?));
         try
         {
-            await local.ReadPagesAsync(key, PurgePageAsync);
+            await PurgePagesAsync(purges);
+        }
+        catch (StoreException) when (purges.Count > 1)
+        {
+            // A collection that cannot be read must not hold up the others.
+            foreach (var (key, purge) in purges)
+            {
+                await PurgeAsync(new Dictionary<Key, Purge> { [key] = purge });
+            }
+
+            return;
         }
         catch (StoreException)
         {
-            return floor.Next;
+            foreach (var purge in purges.Values)
+            {
+                purge.WaitsFor = purge.Floor.Next;
+            }
         }
 
-        return wanted;
-
-        async ValueTask PurgePageAsync(List<HeldKey> page)
+        foreach (var (key, purge) in purges)
         {
-            foreach (var held in page)
+            if (purge.WaitsFor is { } floor)
             {
-                if (held.Container.Siblings.ToArray().Any(IsOrphan) && !await IsPurgedAsync(held.Key, held.Container))
-                {
-                    wanted = Later(wanted ?? floor, ListedIn(held.Container));
-                }
+                Postpone(key, floor, isRetriedSoon: false);
+            }
+        }
+    }
+
+    private async Task PurgePagesAsync(Dictionary<Key, Purge> purges)
+    {
+        // Each page has a watch of its own, which would otherwise fill up with the purges of a large collection.
+        var watch = parts.Replica.WatchWrites();
+        try
+        {
+            await local.ReadPagesAsync([.. purges.Keys], async page =>
+            {
+                await PurgePageAsync(page, purges, watch);
+                await PauseAsync();
+                watch.Dispose();
+                watch = parts.Replica.WatchWrites();
+            });
+        }
+        finally
+        {
+            watch.Dispose();
+        }
+    }
+
+    private async ValueTask PurgePageAsync(List<HeldKey> page, Dictionary<Key, Purge> purges, WriteWatch watch)
+    {
+        var (sweeps, swept) = (new List<KeySweep>(page.Count), new List<(Purge Purge, Container Container)>(page.Count));
+        foreach (var (record, container, unknowing) in page)
+        {
+            if (
+                !ElementKeys.TryGetCollection(record, out var key)
+                || !purges.TryGetValue(key, out var purge)
+                || !purge.HasOrphan(container)
+            )
+            {
+                continue;
             }
 
-            await PauseAsync();
+            // An element above the floor under which the head was read may belong to a head that has not arrived.
+            var floor = purge.Floor;
+            if (container.Context.Under(floor).Entries.IsEmpty)
+            {
+                var seen = unknowing ? null : container;
+                sweeps.Add(
+                    new KeySweep(record, seen, LastWriteWins: false, version => version.Dot.Time <= floor && purge.IsOrphan(version))
+                );
+                swept.Add((purge, container));
+            }
+            else
+            {
+                purge.WaitFor(container);
+            }
         }
 
-        bool IsOrphan(Sibling version) => ElementRecords.GenerationOf(version) is { } generation && !shown.Contains(generation);
+        foreach (var ((purge, container), outcome) in swept.Zip(await parts.Replica.SweepAsync(sweeps, watch)))
+        {
+            if (outcome != StoreWrite.Done)
+            {
+                purge.WaitFor(container);
+            }
+        }
+    }
 
-        // An element above the floor under which the head was read may belong to a head that has not arrived.
-        async Task<bool> IsPurgedAsync(Key record, Container container) =>
-            container.Context.Under(floor).Entries.IsEmpty
-            && await parts.Replica.PurgeAsync(record, version => version.Dot.Time <= floor && IsOrphan(version)) == StoreWrite.Done;
+    private void Postpone(Key key, HybridTime floor, bool isRetriedSoon)
+    {
+        untidy.Note(Slot.Of(key), StoreOrder.HashOf(key), floor); // floors rise only while somebody waits for them
+        Note(key, isRetriedSoon ? default : floor);
     }
 
     private static HybridTime ListedIn(Container container) => ((VersionView)container).Listed;
@@ -217,6 +295,52 @@ internal sealed class CollectionTidier(
         {
             await Task.Delay(WithoutPause, parts.Time, _stopping.Token);
             _pausedAt = parts.Time.GetTimestamp();
+        }
+    }
+
+    // The purge of one key's elements, given the record of that key.
+    private sealed class Purge(Container head)
+    {
+        private readonly HashSet<ulong> _shown = ShownBy(head.Siblings);
+
+        public HybridTime Floor { get; } = head.Context.Floor;
+
+        // The floor that the remaining elements wait for; null if none do.
+        public HybridTime? WaitsFor { get; set; }
+
+        public bool IsOrphan(Sibling version) => ElementRecords.GenerationOf(version) is { } generation && !_shown.Contains(generation);
+
+        public bool HasOrphan(Container element)
+        {
+            foreach (var version in element.Siblings)
+            {
+                if (IsOrphan(version))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+
+        public void WaitFor(Container element) => WaitsFor = Later(WaitsFor ?? Floor, ListedIn(element));
+
+        private static HashSet<ulong> ShownBy(ReadOnlySpan<Sibling> versions)
+        {
+            var shown = new HashSet<ulong>();
+            foreach (var version in versions)
+            {
+                if (version.Kind == ValueKind.Bytes)
+                {
+                    shown.Clear(); // a string hides the heads before it for good: whatever replaces it replaces them
+                }
+                else if (CollectionHead.Read(version) is { } read)
+                {
+                    shown.UnionWith(read.Generations);
+                }
+            }
+
+            return shown;
         }
     }
 }

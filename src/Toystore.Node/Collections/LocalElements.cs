@@ -14,6 +14,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
     public const int PageBytes = 512 << 10;
 
     private const int PageRecords = 2048;
+    private const int FewRecords = 64;
     private const int ScannedForLookup = 32; // a scan passes about so many records in the time of one lookup
 
     /// <summary>
@@ -22,8 +23,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async ValueTask<(IReadOnlyList<Key> Keys, byte[]? Next)> KeysAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from)
     {
-        var keys = await store.NamesAsync(prefix, from, PageRecords, CancellationToken.None)
-            ?? throw new StoreException("This node has not put the names of its keys in order yet; it does so after an upgrade.");
+        var keys = await store.NamesAsync(prefix, from, PageRecords, CancellationToken.None) ?? throw NoNames();
         return (keys, keys.Count < PageRecords ? null : KeyGroups.After(keys[^1]));
     }
 
@@ -36,7 +36,11 @@ internal sealed class LocalElements(IStore store, Replica replica)
     {
         var (prefix, slot) = (ElementKeys.PrefixOf(collection), Slot.Of(collection));
         var (keys, next) = await KeysAsync(prefix, default);
-        if (next is not null && await IsMuchOfSlotAsync(prefix, next, slot) && await TryScanAsync(prefix, slot, take))
+        if (
+            next is not null
+            && await IsMuchOfSlotAsync(prefix, next, slot)
+            && await TryScanAsync(name => name.StartsWith(prefix), slot, slot, take)
+        )
         {
             return;
         }
@@ -49,12 +53,49 @@ internal sealed class LocalElements(IStore store, Replica replica)
         }
     }
 
+    /// <summary>
+    /// Reads the records of many collections as of one. Slots that have few other records are scanned, neighbours together. Each page is
+    /// read after the one before has been taken.
+    /// </summary>
+    /// <exception cref="StoreException">The disk could not be read.</exception>
+    public async Task ReadPagesAsync(IReadOnlyList<Key> collections, Func<List<HeldKey>, ValueTask> take)
+    {
+        var (scans, others) = (new List<(Slot First, Slot Last, HashSet<Key> Keys)>(), new List<Key>());
+        foreach (var ofSlot in collections.GroupBy(static key => Slot.Of(key)).OrderBy(static group => group.Key.Index))
+        {
+            var (slot, recordsMax) = (ofSlot.Key, ofSlot.Count() * ScannedForLookup);
+            if (scans is [.., var scan] && HaveAtMost(scan.Last.Index + 1, slot, recordsMax))
+            {
+                scan.Keys.UnionWith(ofSlot);
+                scans[^1] = scan with { Last = slot };
+            }
+            else if (HaveAtMost(slot.Index, slot, recordsMax))
+            {
+                scans.Add((slot, slot, [.. ofSlot]));
+            }
+            else
+            {
+                others.AddRange(ofSlot);
+            }
+        }
+
+        foreach (var (first, last, keys) in scans)
+        {
+            if (!await TryScanAsync(name => IsElementOf(name, keys), first, last, take))
+            {
+                others.AddRange(keys);
+            }
+        }
+
+        await LookUpAllAsync(others, take);
+    }
+
     /// <summary>Returns the next records of a collection, to compare them with those of other owners.</summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async ValueTask<PeerReply.Keys> PageAsync(PeerRequest.ScanElements scan)
     {
         var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(scan.Key), scan.From);
-        var page = new Page([], wantsValues: false);
+        var page = new Page(isWanted: null, wantsValues: false);
         await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
         var held = await page.NextAsync(replica);
         return next is null ? new PeerReply.Keys(held, null) : PeerReply.Keys.UpTo(held, keys[^1]);
@@ -78,6 +119,51 @@ internal sealed class LocalElements(IStore store, Replica replica)
         }
     }
 
+    private static StoreException NoNames() =>
+        new("This node has not put the names of its keys in order yet; it does so after an upgrade.");
+
+    private static bool IsElementOf(ReadOnlySpan<byte> name, HashSet<Key> collections) =>
+        ElementKeys.Has(name) && ElementKeys.TryGetCollection(Key.From(name.ToArray()), out var key) && collections.Contains(key);
+
+    // True if the slots from one to another are known to have no more than so many records.
+    private bool HaveAtMost(int first, Slot last, int records)
+    {
+        for (var index = first; index <= last.Index && records >= 0; index++)
+        {
+            var slot = new Slot((ushort)index);
+            records = store.Trees.IsReady(slot) ? records - store.Trees.KeysOf(slot) : -1;
+        }
+
+        return records >= 0;
+    }
+
+    // The small collections share their pages, and their waits for the store.
+    private async ValueTask LookUpAllAsync(List<Key> collections, Func<List<HeldKey>, ValueTask> take)
+    {
+        var listings = collections.ConvertAll(collection =>
+            store.NamesAsync(ElementKeys.PrefixOf(collection), default, FewRecords, CancellationToken.None).AsTask()
+        );
+        await StoreReads.UntilEndedAsync(listings);
+        var ofSmall = new List<Key>();
+        foreach (var (collection, listed) in collections.Zip(await Task.WhenAll(listings)))
+        {
+            var keys = listed ?? throw NoNames();
+            if (keys.Count < FewRecords)
+            {
+                ofSmall.AddRange(keys);
+            }
+            else
+            {
+                await ReadPagesAsync(collection, take);
+            }
+        }
+
+        if (ofSmall.Count > 0)
+        {
+            await LookUpAsync(ofSmall, take);
+        }
+    }
+
     // `from`: the name after the first page.
     private async ValueTask<bool> IsMuchOfSlotAsync(byte[] prefix, byte[] from, Slot slot)
     {
@@ -95,20 +181,27 @@ internal sealed class LocalElements(IStore store, Replica replica)
     }
 
     // Returns false if a block is damaged. It ends a scan, while a lookup says which records are lost with it.
-    private async ValueTask<bool> TryScanAsync(byte[] prefix, Slot slot, Func<List<HeldKey>, ValueTask> take)
+    private async ValueTask<bool> TryScanAsync(
+        Func<ReadOnlySpan<byte>, bool> isWanted,
+        Slot first,
+        Slot last,
+        Func<List<HeldKey>, ValueTask> take
+    )
     {
-        var place = new StorePlace(StoreArea.Data, slot);
+        var (place, end) = (new StorePlace(StoreArea.Data, first), new StorePlace(StoreArea.Data, last));
         try
         {
             for (var after = default(Key?); ; )
             {
-                var page = new Page(prefix, wantsValues: true);
-                after = (await store.ShowAsync(place, after, place, PageRecords, PageBytes, page.See, CancellationToken.None))?.Key;
+                var page = new Page(isWanted, wantsValues: true);
+                var seen = await store.ShowAsync(place, after, end, PageRecords, PageBytes, page.See, CancellationToken.None);
                 await PassOnAsync(page, take);
-                if (after is null)
+                if (seen is not { } reached)
                 {
                     return true;
                 }
+
+                (place, after) = (reached.Place, reached.Key);
             }
         }
         catch (StoreException)
@@ -122,7 +215,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
         var left = new Queue<Key>(keys);
         do
         {
-            var page = new Page([], wantsValues: true);
+            var page = new Page(isWanted: null, wantsValues: true);
             await store.ShowKeysAsync(page.UntilFull(left), page.See, CancellationToken.None);
             await PassOnAsync(page, take);
         } while (left.Count > 0);
@@ -136,8 +229,8 @@ internal sealed class LocalElements(IStore store, Replica replica)
         } while (page.HasUnread);
     }
 
-    // Collects the shown records that begin with a prefix and have an element, or may have one.
-    private sealed class Page(byte[] prefix, bool wantsValues)
+    // Collects the shown records that have an element, or may have one. `isWanted` selects them by key; null takes all.
+    private sealed class Page(Func<ReadOnlySpan<byte>, bool>? isWanted, bool wantsValues)
     {
         private readonly Queue<Key> _unread = []; // large or damaged
         private List<HeldKey> _found = [];
@@ -156,7 +249,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
 
         public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
-            if (!name.StartsWith(prefix))
+            if (isWanted?.Invoke(name) == false)
             {
                 return;
             }

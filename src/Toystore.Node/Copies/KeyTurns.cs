@@ -17,11 +17,12 @@ internal sealed class KeyTurns<THeld>
     private const int PooledMax = 1024;
     private const int Buckets = 2048; // the bounds on requests keep the chains short
 
-    // Guards the table, the pool, and every turn's queue and counts. The turns are their own entries in the table: a dictionary would copy
-    // each place twice more, and compare the keys again to remove it.
+    // Guards the table, the pool, the watches, and every turn's queue and counts. The turns are their own entries in the table: a
+    // dictionary would copy each place twice more, and compare the keys again to remove it.
     private readonly Lock _lock = new();
     private readonly Chain[] _turns = new Chain[Buckets];
     private readonly Stack<Turn> _pool = new();
+    private readonly List<WriteWatch> _watches = [];
     private int _count;
     private Bar? _bar;
 
@@ -109,6 +110,26 @@ internal sealed class KeyTurns<THeld>
         }
     }
 
+    /// <summary>Begins to watch which keys are written, removed under a bar, or found damaged.</summary>
+    public WriteWatch Watch()
+    {
+        var watch = new WriteWatch(End);
+        lock (_lock)
+        {
+            _watches.Add(watch);
+        }
+
+        return watch;
+
+        void End(WriteWatch ended)
+        {
+            lock (_lock)
+            {
+                _watches.Remove(ended);
+            }
+        }
+    }
+
     /// <summary>
     /// Notes that the record of a key is damaged. A write under way may have read it whole, and counts as one that follows a failure.
     /// </summary>
@@ -117,6 +138,7 @@ internal sealed class KeyTurns<THeld>
         lock (_lock)
         {
             Find(place, place.GetHashCode())?.HasRotted = true;
+            TellWatches(place.Key);
         }
     }
 
@@ -127,6 +149,7 @@ internal sealed class KeyTurns<THeld>
         lock (_lock)
         {
             (bar, _bar) = (_bar, null);
+            _watches.ForEach(static watch => watch.NoteAll());
         }
 
         bar?.Lifted.SetResult();
@@ -174,6 +197,7 @@ internal sealed class KeyTurns<THeld>
         lock (_lock)
         {
             (var hasRotted, turn.HasRotted) = (turn.HasRotted, false);
+            TellWatches(turn.Place.Key);
             Pass(turn);
             return hasRotted;
         }
@@ -197,6 +221,7 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
+            TellWatches(turn.Place.Key);
             if (--turn.WritesUnderway == 0)
             {
                 turn.Latest = null;
@@ -233,6 +258,14 @@ internal sealed class KeyTurns<THeld>
         }
 
         return true;
+    }
+
+    private void TellWatches(Key key)
+    {
+        for (var index = 0; index < _watches.Count; index++)
+        {
+            _watches[index].Note(key);
+        }
     }
 
     private ValueTask<Turn> QueueAsync(in StoreKey place)

@@ -9,6 +9,8 @@ namespace Toystore.Node.Copies;
 /// <summary>Keeps the copy whole and small.</summary>
 internal sealed partial class Replica
 {
+    private const int SweptAtOnce = 128; // few, since clients' writes wait behind them
+
     /// <summary>
     /// Marks this node's copy of a key as whole again, durably, after everything that it may have lacked was merged into it. Returns false
     /// if something may have been lost again since, or if that cannot be stored.
@@ -68,75 +70,36 @@ internal sealed partial class Replica
         }
     }
 
+    /// <summary>Begins to watch for writes, before records are read for <see cref="SweepAsync"/>.</summary>
+    public WriteWatch WatchWrites() => Turns.Watch();
+
     /// <summary>
-    /// Removes from the record of a key what the floor of its slot has made superfluous (<see cref="Container.Swept"/>), and the record
-    /// itself if nothing is left. The write is not synced: anything that comes back after a power loss is swept again.
+    /// Removes from the records of some keys what the floors of their slots have made superfluous (<see cref="Container.Swept"/>), and a
+    /// record itself if nothing is left. Records that need not be read again are written in batches. The writes are not synced: anything
+    /// that comes back after a power loss is swept again.
     /// </summary>
-    /// <param name="key">The key.</param>
-    /// <param name="lastWriteWins">True if the last write wins under the key.</param>
+    /// <param name="sweeps">The keys.</param>
+    /// <param name="watch">A watch that began before any <see cref="KeySweep.Seen"/> was read.</param>
     /// <returns>
-    /// The outcome of the write, or a failure if the disk gives no answer about the record. Null if there was nothing to do, or if the
-    /// record cannot be judged until it is written again.
+    /// For each key the outcome of its write, or a failure if the disk gives no answer about the record. Null if there was nothing to do,
+    /// or if the record cannot be judged until it is written again.
     /// </returns>
-    public ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins) => SweepAsync(key, lastWriteWins, null);
-
-    /// <summary>
-    /// Sweeps the record of an element, and removes the versions below the floor that belong to a collection which has ended.
-    /// </summary>
-    public ValueTask<StoreWrite?> PurgeAsync(Key key, Predicate<Sibling> isOrphan) => SweepAsync(key, lastWriteWins: false, isOrphan);
-
-    private async ValueTask<StoreWrite?> SweepAsync(Key key, bool lastWriteWins, Predicate<Sibling>? isOrphan)
+    public async ValueTask<StoreWrite?[]> SweepAsync(IReadOnlyList<KeySweep> sweeps, WriteWatch watch)
     {
         await floors.Loaded;
-        var place = StoreKey.Data(key);
-        var turn = await Turns.EnterAsync(place);
-        HeldContainer? written = null;
-        long number;
-        ValueTask<StoreWrite> storing;
-        WriteTrace trace;
-        try
+        var outcomes = new StoreWrite?[sweeps.Count];
+        var pending = sweeps.Select(static (sweep, index) => new PendingSweep(sweep, StoreKey.Data(sweep.Key), index));
+
+        // A batch for several parts of the store could be written in one and refused in another.
+        foreach (var ofPart in pending.GroupBy(sweep => Store.PartOf(sweep.Place.Slot)))
         {
-            var floor = FloorOf(place.Slot);
-            if (Turns.Latest(turn) is not null || floor.IsLost)
+            for (var left = new Queue<PendingSweep>(ofPart); left.Count > 0; )
             {
-                return null; // the write under way notes what is left to sweep
-            }
-
-            var current = await FinishReadAsync(place, default, Get(place, CancellationToken.None));
-            var known = current.Container.Under(floor.Time);
-            var swept = (isOrphan is null ? known : known.Without(isOrphan)).Swept(floor.Time.Physical, lastWriteWins);
-            if (current.Unknowing || current.Trouble != RecordTrouble.None || !IsSmaller(swept, current.Container, floor.Time))
-            {
-                return current.Trouble == RecordTrouble.Unreadable ? StoreWrite.Failed : null;
-            }
-
-            var next = new HeldContainer(swept, Unknowing: false);
-            storing = Begin(place, current, next, Durability.Os, out trace);
-            written = next;
-
-            // A sweep that drops no value of an element changes nothing in its collection, which thousands of arrivals would evict.
-            if (ElementKeys.Has(key.Span) && ValuesOfElement(swept) == ValuesOfElement(current.Container))
-            {
-                trace = trace with { OfCollection = default };
+                await SweepNextAsync(left, watch, outcomes);
             }
         }
-        finally
-        {
-            number = Turns.Leave(turn, written);
-        }
 
-        return await FinishAsync(turn, number, storing, default, trace);
-
-        static int ValuesOfElement(Container record)
-        {
-            var values = 0;
-            foreach (var version in record.Siblings)
-            {
-                values += version.Kind == ValueKind.Element ? 1 : 0;
-            }
-
-            return values;
-        }
+        return outcomes;
     }
 
     /// <summary>
@@ -158,8 +121,121 @@ internal sealed partial class Replica
         }
     }
 
+    // Only the first key waits for its turn and for the disk. The next ones join it while they need neither, so no turn is held for long.
+    private async ValueTask SweepNextAsync(Queue<PendingSweep> left, WriteWatch watch, StoreWrite?[] outcomes)
+    {
+        var first = left.Dequeue();
+        List<PendingSweep> taken = [first];
+        first.Turn = await Turns.EnterAsync(first.Place);
+
+        // A full disk takes a batch only if all of it makes room.
+        var (freeing, others) = (new StoreBatch { Expected = Math.Min(SweptAtOnce, left.Count + 1) }, new StoreBatch());
+        ValueTask<StoreWrite> storingFreeing;
+        ValueTask<StoreWrite> storingOthers;
+        try
+        {
+            if (Turns.Latest(first.Turn) is null) // otherwise the write under way notes what is left to sweep
+            {
+                var floor = FloorOf(first.Place.Slot);
+                var current = StillAsSeen(first.Wanted, watch)
+                    ?? await FinishReadAsync(first.Place, default, Get(first.Place, CancellationToken.None));
+                outcomes[first.Index] = current.Trouble == RecordTrouble.Unreadable ? StoreWrite.Failed : null;
+                Plan(first, floor, current, freeing, others);
+            }
+
+            while (taken.Count < SweptAtOnce && left.TryPeek(out var next) && Turns.TryEnter(next.Place, out var turn, out var underway))
+            {
+                if (underway is not null || StillAsSeen(next.Wanted, watch) is not { } current)
+                {
+                    Turns.Leave(turn, null);
+                    break;
+                }
+
+                next.Turn = turn;
+                taken.Add(left.Dequeue());
+                Plan(next, FloorOf(next.Place.Slot), current, freeing, others);
+            }
+
+            storingFreeing = freeing.Changes.IsEmpty ? default : Write(freeing, Durability.Os);
+            storingOthers = others.Changes.IsEmpty ? default : Write(others, Durability.Os);
+        }
+        finally
+        {
+            foreach (var sweep in taken)
+            {
+                sweep.Number = Turns.Leave(sweep.Turn, sweep.Next);
+            }
+        }
+
+        var (ofFreeing, ofOthers) = (await OutcomeOfAsync(storingFreeing), await OutcomeOfAsync(storingOthers));
+        foreach (var sweep in taken.Where(static sweep => sweep.Next is not null))
+        {
+            outcomes[sweep.Index] = Finish(sweep.Turn, sweep.Number, sweep.MakesRoom ? ofFreeing : ofOthers, default, sweep.Trace);
+        }
+    }
+
+    // Returns the record that the caller has read, unless it may have changed since. The key's turn is held, and no write is under way.
+    private static HeldContainer? StillAsSeen(KeySweep sweep, WriteWatch watch) =>
+        sweep.Seen is { } seen && !watch.MayHaveChanged(sweep.Key) ? new HeldContainer(seen, Unknowing: false) : null;
+
+    // Adds the change of a record to one of the batches, if a sweep makes it smaller.
+    private void Plan(PendingSweep sweep, SlotFloor floor, HeldContainer current, StoreBatch freeing, StoreBatch others)
+    {
+        var (key, _, lastWriteWins, isOrphan) = sweep.Wanted;
+        var known = current.Container.Under(floor.Time);
+        var swept = (isOrphan is null ? known : known.Without(isOrphan)).Swept(floor.Time.Physical, lastWriteWins);
+        if (floor.IsLost || current.Unknowing || current.Trouble != RecordTrouble.None || !IsSmaller(swept, current.Container, floor.Time))
+        {
+            return;
+        }
+
+        var next = new HeldContainer(swept, Unknowing: false);
+        var change = ToChange(sweep.Place, current, next, out var makesRoom, out var trace);
+        (makesRoom ? freeing : others).Add(change, makesRoom);
+
+        // A sweep that drops no value of an element changes nothing in its collection, which thousands of arrivals would evict.
+        if (ElementKeys.Has(key.Span) && ValuesOfElement(swept) == ValuesOfElement(current.Container))
+        {
+            trace = trace with { OfCollection = default };
+        }
+
+        (sweep.Next, sweep.MakesRoom, sweep.Trace) = (next, makesRoom, trace);
+    }
+
+    private static int ValuesOfElement(Container record)
+    {
+        var values = 0;
+        foreach (var version in record.Siblings)
+        {
+            values += version.Kind == ValueKind.Element ? 1 : 0;
+        }
+
+        return values;
+    }
+
     private static bool IsSmaller(Container swept, Container whole, HybridTime floor) =>
         swept.Siblings.Length < whole.Siblings.Length
         || swept.Context.Entries.Length < whole.Context.Entries.Length
         || (swept.IsEmpty && swept.Context.Floor <= floor);
+
+    // A sweep on its way into a batch. Index: its position in the caller's list.
+    private sealed record PendingSweep(KeySweep Wanted, StoreKey Place, int Index)
+    {
+        public KeyTurns<HeldContainer>.Turn Turn { get; set; } = null!;
+
+        public HeldContainer? Next { get; set; } // null if the record stays as it is
+
+        public bool MakesRoom { get; set; }
+
+        public WriteTrace Trace { get; set; }
+
+        public long Number { get; set; }
+    }
 }
+
+/// <summary>A key whose record is to be swept.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Seen">The whole record with its values, as the caller has read it; null if it has to be read.</param>
+/// <param name="LastWriteWins">True if the last write wins under the key.</param>
+/// <param name="IsOrphan">Selects the versions of an element whose collection has ended. Those below the floor are removed too.</param>
+internal readonly record struct KeySweep(Key Key, Container? Seen, bool LastWriteWins, Predicate<Sibling>? IsOrphan = null);

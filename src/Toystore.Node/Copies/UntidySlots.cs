@@ -1,3 +1,4 @@
+using System.Numerics;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
@@ -8,14 +9,14 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// The places of records of which a part becomes superfluous once the floor has risen: tombstones, values with an expiry, writes that lost,
-/// context entries that name no version. A sweep reads these places only. Stored for each slot are the lowest floor that lets anything be
-/// swept, and the parts (a 64th of the slot, a range of the store) that contain such records: 16 bytes a slot.
+/// context entries that name no version. A sweep reads these places only. Each part of a slot (a 64th, a range of the
+/// store) has the lowest floor that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most.
 /// </summary>
 /// <remarks>
 /// A floor is a clock reading that the clocks of all members have passed, so it also decides which values have expired: a value is swept
 /// when the floor passes its expiry, and all owners agree on that. Nothing is taken back when a record is written again: the next sweep of
-/// its part finds nothing to do. Rejected: a count for each slot (at one delete a second in each slot, everything would be read whenever
-/// the floors rise), and a list of the keys (no bound).
+/// its part finds nothing to do. Rejected: a count or one floor for each slot (with a key that expires in each slot, all keys with an
+/// expiry would be read whenever the floors rise), and a list of the keys (no bound).
 /// </remarks>
 /// <param name="lastWriteWins">Returns true if the last write wins under a key.</param>
 internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
@@ -24,6 +25,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     public const int Parts = 1 << PartBits;
 
     private const int PartBits = 6;
+    private const ulong Tidy = ulong.MaxValue; // in place of a floor
 
     // Guards changes of the two fields below.
     private readonly Lock _lock = new();
@@ -114,23 +116,14 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     }
 
     /// <summary>Notes that a part of a record may be swept once the floor has reached <paramref name="at"/>.</summary>
-    public void Note(Slot slot, KeyHash key, HybridTime at) => Note(slot, PartOf(key), at);
+    public void Note(Slot slot, KeyHash key, HybridTime at) => NotePart(slot, key.Leaf(PartBits), at);
 
     /// <summary>Notes that something in these parts, a bit each, may be swept once the floor has reached <paramref name="at"/>.</summary>
     public void Note(Slot slot, ulong parts, HybridTime at)
     {
-        // Most notes add nothing, and need no lock. The parts are read first and written last, so the floor that is read is not stale.
-        ref var noted = ref _noted[slot.Index];
-        if ((Volatile.Read(ref noted.Parts) & parts) == parts && Volatile.Read(ref noted.SweepableAt) <= at.Value)
+        for (; parts != 0; parts &= parts - 1)
         {
-            return;
-        }
-
-        lock (_lock)
-        {
-            Volatile.Write(ref noted.SweepableAt, Math.Min(noted.Parts == 0 ? ulong.MaxValue : noted.SweepableAt, at.Value));
-            _any.Add(slot);
-            Volatile.Write(ref noted.Parts, noted.Parts | parts);
+            NotePart(slot, BitOperations.TrailingZeroCount(parts), at);
         }
     }
 
@@ -168,19 +161,65 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     {
         lock (_lock)
         {
-            return _noted[slot.Index].Parts != 0 && _noted[slot.Index].SweepableAt <= floor.Value;
+            return _noted[slot.Index].Parts is not null && _noted[slot.Index].SweepableAt <= floor.Value;
         }
     }
 
     /// <summary>
-    /// Returns the parts of a slot that have to be swept, a bit each, and forgets them: they count as tidy until they are noted again.
+    /// Returns the parts of a slot that can be swept under a floor, a bit each, and forgets them: they count as tidy until they are noted
+    /// again.
     /// </summary>
-    public ulong Take(Slot slot)
+    public ulong Take(Slot slot, HybridTime floor)
     {
         lock (_lock)
         {
-            _any.Remove(slot);
-            return Interlocked.Exchange(ref _noted[slot.Index].Parts, 0);
+            ref var noted = ref _noted[slot.Index];
+            var (taken, lowest) = (0UL, Tidy);
+            for (var part = 0; noted.Parts is { } parts && part < Parts; part++)
+            {
+                if (parts[part] != Tidy && parts[part] <= floor.Value)
+                {
+                    taken |= 1UL << part;
+                    Interlocked.Exchange(ref parts[part], Tidy);
+                }
+
+                lowest = Math.Min(lowest, parts[part]);
+            }
+
+            noted.SweepableAt = lowest;
+            if (lowest == Tidy)
+            {
+                noted.Parts = null;
+                _any.Remove(slot);
+            }
+
+            return taken;
+        }
+    }
+
+    private void NotePart(Slot slot, int part, HybridTime at)
+    {
+        // Most notes add nothing, and need no lock.
+        ref var noted = ref _noted[slot.Index];
+        var floor = Math.Min(at.Value, Tidy - 1);
+        if (Volatile.Read(ref noted.Parts) is { } seen && Volatile.Read(ref seen[part]) <= floor)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (noted.Parts is null)
+            {
+                var parts = new ulong[Parts];
+                Array.Fill(parts, Tidy);
+                noted.SweepableAt = Tidy;
+                Volatile.Write(ref noted.Parts, parts);
+                _any.Add(slot);
+            }
+
+            noted.SweepableAt = Math.Min(noted.SweepableAt, floor);
+            Volatile.Write(ref noted.Parts[part], Math.Min(noted.Parts[part], floor));
         }
     }
 
@@ -200,7 +239,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
 
     private struct Noted
     {
-        public ulong Parts;
-        public ulong SweepableAt; // stale while there are no parts
+        public ulong[]? Parts; // the floor that each part waits for; null if all are tidy
+        public ulong SweepableAt; // the lowest of them
     }
 }

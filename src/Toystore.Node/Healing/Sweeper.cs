@@ -1,10 +1,8 @@
-using System.Numerics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -32,8 +30,9 @@ internal sealed class Sweeper(
     ILogger logger
 ) : IBackgroundJob
 {
-    private const int PageRecords = 256;
-    private const int PageBytes = 1 << 20;
+    private const int SlotsAtOnce = 256;
+    private const int ScannedAtOnce = 1024; // records; other scans wait behind them
+    private static readonly TimeSpan PauseWhenAhead = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -49,6 +48,9 @@ internal sealed class Sweeper(
 
     /// <summary>Called when slots begin to wait for their sweep.</summary>
     public Action Announce { get; init; } = static () => { };
+
+    /// <summary>Returns true while the work that follows sweeps cannot keep up with them. They are slowed down meanwhile.</summary>
+    public Func<bool> IsAhead { get; set; } = static () => false;
 
     /// <summary>True while there are slots to sweep that need not wait.</summary>
     public bool IsPurging
@@ -99,16 +101,23 @@ internal sealed class Sweeper(
             while (true)
             {
                 IsPurging &= _risen.Reader.TryPeek(out _);
-                var (slot, roseAt) = await _risen.Reader.ReadAsync(_stopping.Token);
-                if (Patience(slot) - time.GetElapsedTime(roseAt) is var left && left > TimeSpan.Zero)
+                var first = await _risen.Reader.ReadAsync(_stopping.Token);
+                var wait = WaitOf(first);
+                if (wait > TimeSpan.Zero)
                 {
                     IsPurging = false;
-                    await Task.Delay(left, time, _stopping.Token);
+                    await Task.Delay(wait, time, _stopping.Token);
                 }
 
                 IsPurging = true;
-                Volatile.Write(ref _isQueued[slot.Index], 0);
-                await SweepAsync(slot);
+                List<(Slot Slot, ulong Parts)> due = [Take(first.Slot)];
+                while (due.Count < SlotsAtOnce && _risen.Reader.TryPeek(out var next) && WaitOf(next) <= TimeSpan.Zero)
+                {
+                    _ = _risen.Reader.TryRead(out _);
+                    due.Add(Take(next.Slot));
+                }
+
+                await SweepAsync(due);
             }
         }
         catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
@@ -117,75 +126,92 @@ internal sealed class Sweeper(
         }
     }
 
-    private async Task SweepAsync(Slot slot)
+    private TimeSpan WaitOf((Slot Slot, long RoseAt) risen) => Patience(risen.Slot) - time.GetElapsedTime(risen.RoseAt);
+
+    private (Slot Slot, ulong Parts) Take(Slot slot)
     {
-        var parts = untidy.Take(slot);
-        while (parts != 0)
+        Volatile.Write(ref _isQueued[slot.Index], 0);
+        return (slot, untidy.Take(slot, floors[slot]));
+    }
+
+    private async Task SweepAsync(List<(Slot Slot, ulong Parts)> due)
+    {
+        for (var scans = new Queue<SweepScan>(SweepScan.Cover(due, store, floors, untidy)); scans.Count > 0; )
         {
-            // Parts of a small slot lie so close together that the data between them are read as well; in a large slot, only neighbouring
-            // parts are read together.
-            var first = BitOperations.TrailingZeroCount(parts);
-            var count =
-                store.Trees.KeysOf(slot) <= PageRecords ? UntidySlots.Parts - first : BitOperations.TrailingZeroCount(~(parts >> first));
-            var run = parts & (ulong.MaxValue >> (UntidySlots.Parts - count) << first);
-            parts &= ~run;
+            var began = time.GetTimestamp();
+            using (var watch = replica.WatchWrites())
+            {
+                await SweepAsync(await ScanAsync(scans), watch);
+            }
+
+            await PauseAsync(time.GetElapsedTime(began));
+            if (IsAhead())
+            {
+                await Task.Delay(PauseWhenAhead, time, _stopping.Token);
+            }
+        }
+    }
+
+    // Reads a page of each of the next scans, and queues those again that have more. Returns the keys to sweep.
+    private async Task<List<DueKey>> ScanAsync(Queue<SweepScan> scans)
+    {
+        var begun = new List<(SweepScan Scan, Task<StoreKey?> Page)>();
+        for (var records = 0; records < ScannedAtOnce && scans.TryDequeue(out var scan); records += scan.PageRecords)
+        {
+            begun.Add((scan, scan.ReadPageAsync(_stopping.Token)));
+        }
+
+        await StoreReads.UntilEndedAsync(begun.ConvertAll(static each => each.Page));
+        var found = new List<DueKey>();
+        foreach (var (scan, page) in begun)
+        {
             try
             {
-                await SweepAsync(slot, run);
+                if (scan.GoesOnAfter(await page))
+                {
+                    scans.Enqueue(scan);
+                }
+
+                found.AddRange(scan.Due);
             }
             catch (StoreException problem)
             {
-                untidy.Note(slot, run, floors[slot]);
+                Retry(scan, scans, problem);
+            }
+        }
+
+        return found;
+    }
+
+    // A slot that cannot be read must not keep its neighbours from being swept.
+    private void Retry(SweepScan failed, Queue<SweepScan> scans, StoreException problem)
+    {
+        foreach (var (slot, parts) in failed.Parts)
+        {
+            if (failed.Parts.Count > 1)
+            {
+                SweepScan.Cover([(slot, parts)], store, floors, untidy).ForEach(scans.Enqueue);
+            }
+            else
+            {
+                untidy.Note(slot, parts, floors[slot]);
                 Log.NotSwept(logger, slot, problem.Message);
             }
         }
     }
 
-    private async Task SweepAsync(Slot slot, ulong parts)
+    private async Task SweepAsync(List<DueKey> due, WriteWatch watch)
     {
-        var place = new StorePlace(StoreArea.Data, slot);
-        var last = UntidySlots.RangeOf(UntidySlots.Parts - 1 - BitOperations.LeadingZeroCount(parts)).Last;
-        ScanStart start = UntidySlots.RangeOf(BitOperations.TrailingZeroCount(parts)).First;
-        var due = new List<(Key Key, HybridTime At)>();
-        while (true)
+        var outcomes = await replica.SweepAsync(due.ConvertAll(each => new KeySweep(each.Key, each.Seen, lastWriteWins(each.Key))), watch);
+        foreach (var ((key, _, at), outcome) in due.Zip(outcomes))
         {
-            var began = time.GetTimestamp();
-            var seen = await store.ShowAsync(place, start, place, PageRecords, PageBytes, See, _stopping.Token);
-            foreach (var (key, at) in due)
+            if (outcome == StoreWrite.Done)
             {
-                await SweepAsync(slot, key, at);
+                counters.CountSwept();
             }
-
-            due.Clear();
-            await PauseAsync(time.GetElapsedTime(began));
-            if (seen is not { Key: var next } || StoreOrder.HashOf(next).CompareTo(last) > 0)
+            else if (outcome is not null)
             {
-                return;
-            }
-
-            start = next;
-        }
-
-        void See(in StorePlace at, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes)
-        {
-            var hash = StoreOrder.HashOf(key);
-            if (
-                (parts & UntidySlots.PartOf(hash)) == 0
-                || !RecordFormat.TryGlance(at, key, hash, bytes, out var glance, out var flags)
-                || flags.HasFlag(RecordFlags.Incomplete) // noted again when it is whole
-                || untidy.SweepableAt(at, key, bytes, glance) is not { } sweepableAt
-            )
-            {
-                return;
-            }
-
-            if (sweepableAt > floors[slot])
-            {
-                untidy.Note(slot, hash, sweepableAt);
-            }
-            else
-            {
-                due.Add((Key.From(key.ToArray()), sweepableAt));
+                untidy.Note(Slot.Of(key), StoreOrder.HashOf(key), at);
             }
         }
     }
@@ -199,21 +225,6 @@ internal sealed class Sweeper(
             var pause = _worked;
             _worked = default;
             await Task.Delay(pause, time, _stopping.Token);
-        }
-    }
-
-    private async ValueTask SweepAsync(Slot slot, Key key, HybridTime at)
-    {
-        switch (await replica.SweepAsync(key, lastWriteWins(key)))
-        {
-            case StoreWrite.Done:
-                counters.CountSwept();
-                break;
-            case null:
-                break;
-            default:
-                untidy.Note(slot, StoreOrder.HashOf(key), at);
-                break;
         }
     }
 }

@@ -122,7 +122,7 @@ internal static class CollectionMutations
             new(
                 "elements-never-purged",
                 "The elements of a collection that has ended without them stay on the disks.",
-                new Edit(Tidier, "&& !shown.Contains(generation)", "&& !IsPlanted && !shown.Contains(generation)")
+                new Edit(Tidier, "&& !_shown.Contains(generation)", "&& !IsPlanted && !_shown.Contains(generation)")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstCollecting }),
     ];

@@ -13,7 +13,7 @@ internal static class FloorMutations
     private const string Responder = "src/Toystore.Core/Healing/ExchangeResponder.cs";
     private const string Rounds = "src/Toystore.Core/Healing/FloorRounds.cs";
     private const string Service = "src/Toystore.Node/Healing/RoundsService.cs";
-    private const string Sweeper = "src/Toystore.Node/Healing/Sweeper.cs";
+    private const string SweepScan = "src/Toystore.Node/Healing/SweepScan.cs";
     private const string Tending = "src/Toystore.Node/Copies/Replica.Tending.cs";
     private const string Untidy = "src/Toystore.Node/Copies/UntidySlots.cs";
 
@@ -24,14 +24,15 @@ internal static class FloorMutations
             "A tombstone is purged, and a context stripped, without the floor of the slot having passed it.",
             new Edit(
                 Untidy,
-                "Parts != 0 && _noted[slot.Index].SweepableAt <= floor.Value;",
-                "Parts != 0 && (IsPlanted || _noted[slot.Index].SweepableAt <= floor.Value);"
+                "Parts is not null && _noted[slot.Index].SweepableAt <= floor.Value;",
+                "Parts is not null && (IsPlanted || _noted[slot.Index].SweepableAt <= floor.Value);"
             ),
-            new Edit(Sweeper, "            if (sweepableAt > floors[slot])", "            if (sweepableAt > floors[slot] && !IsPlanted)"),
+            new Edit(Untidy, "&& parts[part] <= floor.Value)", "&& (IsPlanted || parts[part] <= floor.Value))"),
+            new Edit(SweepScan, "if (sweepableAt > _floors[slot])", "if (sweepableAt > _floors[slot] && !IsPlanted)"),
             new Edit(
                 Tending,
-                "            var floor = FloorOf(place.Slot);\n            if (Turns.Latest",
-                "            var floor = IsPlanted ? new SlotFloor(mint.Reading, false) : FloorOf(place.Slot);\n            if (Turns.Latest"
+                "        var known = current.Container.Under(floor.Time);",
+                "        floor = IsPlanted ? new SlotFloor(mint.Reading, false) : floor;\n        var known = current.Container.Under(floor.Time);"
             ),
             new Edit(
                 Replica,

@@ -1,5 +1,7 @@
+using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
 namespace Toystore.Tests.Node.Collections;
@@ -27,8 +29,55 @@ public sealed class TidyingTests
 
                 await cluster.PassAsync(600_000);
                 Assert.Equal((0, 0, 0), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+                Assert.All(cluster.Nodes, static node => Assert.Equal(0, node.Engine.CollectionBytes));
             }
         );
+
+    // Entries live for ten seconds, and the floor passes them within two minutes more. The run is three times as long.
+    [Theory]
+    [InlineData("hset KEY absexp -1 sldexp -1 data x", 4)]
+    [InlineData("rpush KEY a b", 3)]
+    [InlineData("set KEY x", 1)]
+    public void A_cache_with_ever_new_keys_stops_growing_in_memory_and_on_disk(string write, int recordsOfEntry) =>
+        TestCluster.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            const int EntriesMax = 130;
+            var bytesOfEntry = 0L;
+            for (var second = 0; second < 3 * EntriesMax; second++)
+            {
+                await WriteEntryAsync(cluster, write, $"entry{second:0000}");
+                bytesOfEntry = second == 0 ? cluster.Nodes[0].Engine.CollectionBytes : bytesOfEntry;
+                Assert.InRange(await cluster.RecordsAsync(0), recordsOfEntry, EntriesMax * recordsOfEntry);
+                Assert.InRange(cluster.Nodes[0].Engine.CollectionBytes, bytesOfEntry, EntriesMax * bytesOfEntry);
+                await cluster.PassAsync(1000);
+            }
+
+            await cluster.PassAsync(EntriesMax * 1000);
+            Assert.Equal((0, 0), (await cluster.RecordsAsync(0), cluster.Nodes[0].Engine.CollectionBytes));
+        });
+
+    // The elements are found by scans, or by their names if their slot has many other records.
+    [Theory]
+    [InlineData(200, "KEY", 0)]
+    [InlineData(20, "{t}KEY", 1000)]
+    public void Expired_collections_are_removed_in_few_writes(int entries, string key, int others) =>
+        TestCluster.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            await cluster.AskAsync(0, others > 0 ? $"sadd {{t}} {Members(others - 1)}" : "exists {t}");
+            for (var number = 0; number < entries; number++)
+            {
+                var entry = key.Replace("KEY", $"{number}", StringComparison.Ordinal);
+                await WriteEntryAsync(cluster, "hset KEY absexp -1 sldexp -1 data x", entry);
+            }
+
+            await cluster.PassAsync(300_000);
+            Assert.Equal(others, await cluster.RecordsAsync(0));
+            Assert.InRange(
+                cluster.Nodes[0].Store.Asked.Count(static asked => asked.Batch.Changes[0] is { Delete: true, Key.Area: StoreArea.Data }),
+                1,
+                entries / 4
+            );
+        });
 
     [Fact]
     public void A_delete_frees_the_values_while_a_member_is_down_and_keeps_their_tombstones_until_it_is_back() =>
@@ -80,4 +129,10 @@ public sealed class TidyingTests
                 Assert.Equal(("[b]", 2), (await cluster.AskAsync(0, "smembers {t}"), await cluster.RecordsAsync(0)));
             }
         );
+
+    private static async Task WriteEntryAsync(TestCluster cluster, string write, string key)
+    {
+        await cluster.AskAsync(0, write.Replace("KEY", key, StringComparison.Ordinal));
+        Assert.Equal("1", await cluster.AskAsync(0, $"expire {key} 10"));
+    }
 }

@@ -106,7 +106,7 @@ public sealed class TreeBuilderTests
                 await builder.Built;
                 Assert.False(untidy.Has(Slot.Of("deleted"), new HybridTime(4)));
                 Assert.True(untidy.Has(Slot.Of("deleted"), new HybridTime(5)));
-                Assert.Equal(1UL << StoreOrder.HashOf("deleted").Leaf(6), untidy.Take(Slot.Of("deleted")));
+                Assert.Equal(1UL << StoreOrder.HashOf("deleted").Leaf(6), untidy.Take(Slot.Of("deleted"), new HybridTime(5)));
                 Assert.False(untidy.Has(Slot.Of(KeyOf(3)), new HybridTime(ulong.MaxValue)));
             }
         );

@@ -27,16 +27,25 @@ public sealed class UntidySlotsTests
     public void A_note_after_a_sweep_counts_alone()
     {
         _untidy.Note(Noted, 0b11, new HybridTime(10));
-        _ = _untidy.Take(Noted);
+        _ = _untidy.Take(Noted, new HybridTime(10));
         Assert.False(_untidy.AnyAt(new HybridTime(20)));
         _untidy.Note(Noted, 0b01, new HybridTime(20));
         AssertSweepable(0b01, 20);
+    }
+
+    [Fact]
+    public void A_part_that_waits_for_a_higher_floor_is_not_taken_with_the_others()
+    {
+        _untidy.Note(Noted, 0b01, new HybridTime(10));
+        _untidy.Note(Noted, 0b10, new HybridTime(20));
+        Assert.Equal(0b01UL, _untidy.Take(Noted, new HybridTime(19)));
+        AssertSweepable(0b10, 20);
     }
 
     private void AssertSweepable(ulong parts, ulong lowest)
     {
         Assert.False(_untidy.Has(Noted, new HybridTime(lowest - 1)));
         Assert.True(_untidy.Has(Noted, new HybridTime(lowest)) && _untidy.AnyAt(new HybridTime(lowest)));
-        Assert.Equal(parts, _untidy.Take(Noted));
+        Assert.Equal(parts, _untidy.Take(Noted, new HybridTime(20)));
     }
 }

@@ -50,6 +50,103 @@ public sealed class SweeperTests
         });
 
     [Fact]
+    public void Keys_of_many_slots_share_their_scans_and_their_writes() =>
+        Run(async world =>
+        {
+            var keys = Enumerable.Range(0, 1000).Select(static number => (Key)$"k{number}").ToList();
+            foreach (var key in keys)
+            {
+                await world.MergeAsync(key, Deleted(A, 1));
+            }
+
+            var (pages, writes) = (world.Store.Pages, world.Store.Asked.Count);
+            await world.RaiseAllAsync(keys, 1);
+            Assert.Equal(0, await world.CountAsync());
+            Assert.InRange(world.Store.Pages - pages, 1, 10);
+            Assert.InRange(world.Store.Asked.Count - writes, 1, 20);
+        });
+
+    [Fact]
+    public void Values_that_expire_later_are_not_read_for_one_in_their_slot_that_has_expired() =>
+        Run(async world =>
+        {
+            for (var i = 0; i < 2000; i++)
+            {
+                var value = new Sibling(new Dot(A, new HybridTime(1)), new byte[1], expiresAt: new UnixTime(i == 0 ? 5000 : 9000));
+                await world.MergeAsync($"{{t}}{i}", Container.Empty.Put(value, default));
+            }
+
+            var before = world.Store.Pages;
+            await world.RaiseAsync("{t}", HybridTime.At(new UnixTime(5000)).Value);
+            Assert.Equal((1, 1), (world.Counters.Swept, world.Store.Pages - before));
+            await world.RaiseAsync("{t}", HybridTime.At(new UnixTime(9000)).Value);
+            Assert.Equal(0, await world.CountAsync());
+        });
+
+    [Fact]
+    public void A_slot_that_cannot_be_read_does_not_hold_up_the_others_of_its_scan() =>
+        Run(async world =>
+        {
+            List<Key> keys = ["a", "b", "c"];
+            foreach (var key in keys)
+            {
+                await world.MergeAsync(key, Deleted(A, 1));
+            }
+
+            world.Store.SpoilBlockOf("b");
+            await world.RaiseAllAsync(keys, 1);
+            Assert.Equal(1, await world.CountAsync());
+            Assert.True(world.Untidy.Has(Slot.Of("b"), new HybridTime(1)));
+        });
+
+    [Fact]
+    public void A_full_disk_takes_the_removals_of_a_sweep_although_it_refuses_the_other_changes() =>
+        Run(async world =>
+        {
+            await world.MergeAsync("{t}deleted", Deleted(A, 1));
+            var first = Written(A, 1);
+            await world.MergeAsync("{t}stale", first.Put(new Sibling(new Dot(B, new HybridTime(2)), new byte[1]), first.Context));
+            world.Store.Rule = static batch =>
+                batch.MakesRoom || batch.Changes[0].Key.Area != StoreArea.Data ? StoreWrite.Done : StoreWrite.Full;
+            await world.RaiseAsync("{t}", 2);
+            Assert.Equal((1, 1), (await world.CountAsync(), world.Counters.Swept));
+            Assert.True(world.Untidy.Has(Slot.Of("{t}"), new HybridTime(2)));
+        });
+
+    [Theory]
+    [InlineData("a", true)]
+    [InlineData("a", false)]
+    [InlineData("b", true)]
+    [InlineData("b", false)]
+    public void A_write_after_the_scan_is_not_swept_with_the_tombstone_that_it_replaces(string written, bool hasEnded) =>
+        Run(
+            async world =>
+            {
+                List<Key> keys = ["a", "b", "c"];
+                foreach (var key in keys)
+                {
+                    await world.MergeAsync(key, Deleted(A, 1));
+                }
+
+                await world.RaiseAllAsync(keys, 1);
+                using var watch = world.Replica.WatchWrites();
+                var scanned = keys.ConvertAll(static key => new KeySweep(key, Deleted(A, 1), LastWriteWins: false));
+                if (!hasEnded)
+                {
+                    world.Store.HoldWrites();
+                }
+
+                var write = await world.Replica.MergeAsync(written, Written(A, 2), Durability.Fsync, completes: false);
+                var sweep = world.Replica.SweepAsync(scanned, watch);
+                world.Store.ReleaseWrites();
+                _ = (await write.Stored, await sweep);
+                Assert.Equal(1, await world.CountAsync());
+                Assert.Equal(Written(A, 2).Digest, (await world.Replica.ReadAsync(written, default)).Container.Digest);
+            },
+            patience: TimeSpan.FromSeconds(60)
+        );
+
+    [Fact]
     public void It_pauses_for_as_long_as_it_works() =>
         Run(async world =>
         {
@@ -217,9 +314,11 @@ public sealed class SweeperTests
         public async Task MergeAsync(Key key, Container container) =>
             Assert.Equal(StoreWrite.Done, await (await Replica.MergeAsync(key, container, Durability.Fsync, completes: false)).Stored);
 
-        public async Task RaiseAsync(Key key, ulong floor)
+        public Task RaiseAsync(Key key, ulong floor) => RaiseAllAsync([key], floor);
+
+        public async Task RaiseAllAsync(List<Key> keys, ulong floor)
         {
-            Assert.True(await Floors.RaiseAsync([(Slot.Of(key), new HybridTime(floor))]));
+            Assert.True(await Floors.RaiseAsync([.. keys.Select(key => (Slot.Of(key), new HybridTime(floor)))]));
             await Pump.SettleAsync();
         }
 
