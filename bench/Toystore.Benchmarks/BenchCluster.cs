@@ -61,6 +61,38 @@ internal sealed class BenchCluster : IAsyncDisposable
     public TimeSpan Processor =>
         _nodes.Where(node => node is not null).Aggregate(TimeSpan.Zero, (sum, node) => sum + Refreshed(node!).TotalProcessorTime);
 
+    /// <summary>The resident memory of the nodes that run, in bytes.</summary>
+    public long MemoryBytes => _nodes.OfType<Process>().Sum(static node => Refreshed(node).WorkingSet64);
+
+    /// <summary>The size of all nodes' files, in bytes. A file may be deleted while they are listed.</summary>
+    public long DiskBytes =>
+        new DirectoryInfo(_folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Exists ? file.Length : 0);
+
+    /// <summary>Returns the cluster as a server for Redis clients, who address node 1.</summary>
+    public Contender AsContender(string name) => new(name, RedisPortOf(1), () => Processor) { AllocatedAsync = AllocatedAsync };
+
+    /// <summary>Returns the bytes that all nodes have allocated so far.</summary>
+    /// <exception cref="InvalidOperationException">A node does not answer.</exception>
+    public async Task<long> AllocatedAsync()
+    {
+        // The status has no figures of a node that was too busy to answer in time.
+        for (var attempt = 0; attempt < 30; attempt++)
+        {
+            var members = (await AskAsync("/v1/cluster/status")).GetProperty("members");
+            var nodes = members.EnumerateArray().Select(static member => member.GetProperty("node")).ToList();
+            if (nodes.TrueForAll(static node => node.ValueKind == JsonValueKind.Object))
+            {
+                return nodes.Sum(static node => node.GetProperty("allocatedBytes").GetInt64());
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+
+        throw new InvalidOperationException(
+            "A node of the cluster does not answer. Check that it runs, and that the machine is not overloaded."
+        );
+    }
+
     /// <summary>The processes that run.</summary>
     public IEnumerable<int> ProcessIds => _nodes.Where(node => node is not null).Select(node => node!.Id);
 
@@ -165,7 +197,7 @@ internal sealed class BenchCluster : IAsyncDisposable
                 (await http.GetAsync(new Uri($"http://127.0.0.1:{port}/health/ready"))).EnsureSuccessStatusCode();
                 return;
             }
-            catch (HttpRequestException) when (attempt < 300)
+            catch (HttpRequestException) when (attempt < 1800) // on a busy machine a cluster may take minutes
             {
                 await Task.Delay(100);
             }

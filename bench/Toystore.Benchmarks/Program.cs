@@ -32,6 +32,12 @@ switch (args)
         return await TransferComparison.RunAsync(Console.Out, rest);
     case ["redis", .. var rest]:
         return await RedisComparison.RunAsync(Console.Out, rest);
+    case ["redis-commands", .. var rest]:
+        return await RedisCommandRates.RunAsync(Console.Out, rest);
+    case ["cache-removal", .. var rest]:
+        return await ExpiringCache.RemoveAsync(Console.Out, rest);
+    case ["cache-churn", .. var rest]:
+        return await ExpiringCache.ChurnAsync(Console.Out, rest);
     case ["redis-latency", .. var rest]:
         return await RedisLatencies.RunAsync(Console.Out, rest is [var rounds] ? int.Parse(rounds, provider: null) : 5);
     case ["redis-keys", .. var rest]:
@@ -63,7 +69,7 @@ switch (args)
         return 0;
     default:
         Console.Error.WriteLine(
-            "dotnet run -c Release --project bench/Toystore.Benchmarks -- micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
+            "dotnet run -c Release --project bench/Toystore.Benchmarks -- micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
         );
         return 2;
 }

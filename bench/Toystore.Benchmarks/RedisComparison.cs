@@ -39,9 +39,9 @@ internal static class RedisComparison
             await cluster.RestAsync();
             foreach (var load in RedisLoads.All)
             {
-                var before = await AllocatedAsync(cluster);
+                var before = await cluster.AllocatedAsync();
                 var line = await CompareAsync(rounds, load, contenders, keys);
-                var allocated = (await AllocatedAsync(cluster) - before) / (rounds + 1) / load.Requests;
+                var allocated = (await cluster.AllocatedAsync() - before) / (rounds + 1) / load.Requests;
                 await output.WriteLineAsync($"{line} | Toystore allocates {allocated} B");
             }
         }
@@ -49,27 +49,31 @@ internal static class RedisComparison
         return 0;
     }
 
-    private static async Task<long> AllocatedAsync(BenchCluster cluster) =>
-        (await cluster.AskAsync("/v1/cluster/status"))
-            .GetProperty("members")
-            .EnumerateArray()
-            .Sum(static member => member.GetProperty("node").GetProperty("allocatedBytes").GetInt64());
-
-    /// <summary>Runs a load on all contenders in turn, and returns a line with the first against the others.</summary>
-    public static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
+    /// <summary>Runs a load on all contenders in turn, and returns the figures of each, round by round.</summary>
+    public static async Task<List<List<RunFigures>>> MeasureAsync(int rounds, RedisLoad load, IReadOnlyList<Contender> contenders, int keys)
     {
-        var found = contenders.Select(static _ => new List<(double Rate, double Microseconds)>()).ToList();
+        var found = contenders.Select(static _ => new List<RunFigures>()).ToList();
         for (var round = -1; round < rounds; round++) // in the first one they still compile their code
         {
             foreach (var (contender, figures) in contenders.Zip(found))
             {
                 await load.PrepareAsync(contender.Port);
-                var before = contender.Processor();
+                var allocatedAsync = contender.AllocatedAsync ?? (static () => Task.FromResult(0L));
+                var (allocated, before) = (await allocatedAsync(), contender.Processor());
                 var rate = await load.RunAsync(contender.Port, keys);
-                figures.AddRange(round < 0 ? [] : [(rate, (contender.Processor() - before).TotalMicroseconds / load.Requests)]);
+                var microseconds = (contender.Processor() - before).TotalMicroseconds / load.Requests;
+                var run = new RunFigures(rate, microseconds, (double)(await allocatedAsync() - allocated) / load.Requests);
+                figures.AddRange(round < 0 ? [] : [run]);
             }
         }
 
+        return found;
+    }
+
+    /// <summary>Runs a load on all contenders in turn, and returns a line with the first against the others.</summary>
+    public static async Task<string> CompareAsync(int rounds, RedisLoad load, Contender[] contenders, int keys)
+    {
+        var found = await MeasureAsync(rounds, load, contenders, keys);
         var own = found[0];
         var line = string.Create(CultureInfo.InvariantCulture, $"  {load.Name, -34} {Describe(contenders[0], own)}");
         for (var rival = 1; rival < contenders.Length; rival++)
@@ -84,7 +88,7 @@ internal static class RedisComparison
         return line;
     }
 
-    private static string Describe(Contender contender, List<(double Rate, double Microseconds)> figures) =>
+    private static string Describe(Contender contender, List<RunFigures> figures) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"{contender.Name} {BenchCluster.Median(figures.Select(static figure => figure.Rate)):N0}/s, {BenchCluster.Median(figures.Select(static figure => figure.Microseconds)):0.0} µs"
@@ -97,4 +101,11 @@ internal static class RedisComparison
 /// <param name="Name">Its name.</param>
 /// <param name="Port">Its port on this machine.</param>
 /// <param name="Processor">Returns the processor time that all its processes have used.</param>
-internal sealed record Contender(string Name, int Port, Func<TimeSpan> Processor);
+internal sealed record Contender(string Name, int Port, Func<TimeSpan> Processor)
+{
+    /// <summary>Returns the bytes that all its processes have allocated; null for a server that does not tell.</summary>
+    public Func<Task<long>>? AllocatedAsync { get; init; }
+}
+
+/// <summary>The figures of one run: requests a second, and the server's processor time and allocations for each request.</summary>
+internal readonly record struct RunFigures(double Rate, double Microseconds, double AllocatedBytes);

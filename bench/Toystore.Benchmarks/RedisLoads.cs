@@ -95,15 +95,19 @@ internal static partial class RedisLoads
         BenchmarkAsync(port, keys, ["-d", $"{ValueBytes}", "-t", verb], pipeline, requests);
 
     /// <summary>Runs <c>redis-benchmark</c> with its last arguments, which may be a request; returns the requests per second.</summary>
+    /// <exception cref="InvalidOperationException">The server has replied with an error.</exception>
     public static async Task<double> BenchmarkAsync(int port, int keys, string[] load, int pipeline, long requests)
     {
-        string[] words = ["-p", $"{port}", "-c", "50", "-r", $"{keys}", "-q", "-n", $"{requests}", "-P", $"{pipeline}", .. load];
-        var start = new ProcessStartInfo("redis-benchmark", words) { RedirectStandardOutput = true };
+        // With -e, versions before 6.2 report error replies too. Later ones stop at the first.
+        string[] words = ["-p", $"{port}", "-c", "50", "-r", $"{keys}", "-q", "-e", "-n", $"{requests}", "-P", $"{pipeline}", .. load];
+        var start = new ProcessStartInfo("redis-benchmark", words) { RedirectStandardOutput = true, RedirectStandardError = true };
         using var benchmark = Process.Start(start)!;
-        var text = await benchmark.StandardOutput.ReadToEndAsync();
-        return Rate().Match(text) is { Success: true } match
+        var text = string.Concat(await Task.WhenAll(benchmark.StandardOutput.ReadToEndAsync(), benchmark.StandardError.ReadToEndAsync()));
+        await benchmark.WaitForExitAsync();
+        var hasFailed = benchmark.ExitCode != 0 || text.Contains("Error from server", StringComparison.Ordinal);
+        return !hasFailed && Rate().Match(text) is { Success: true } match
             ? double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)
-            : throw new InvalidOperationException($"redis-benchmark said: {text}");
+            : throw new InvalidOperationException($"The run on port {port} has failed, and has no rate. redis-benchmark said: {text}");
     }
 
     // As in a web application: all callers of the process share one connection.

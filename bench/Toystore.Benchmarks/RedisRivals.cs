@@ -5,23 +5,25 @@ using System.Net.Sockets;
 namespace Toystore.Benchmarks;
 
 /// <summary>
-/// <c>redis-server</c>, and Garnet with its log if that is wanted, as processes of this machine. Dispose it: it kills what it started.
+/// Other servers for Redis clients as processes of this machine: Redis, Garnet, Valkey and Kvrocks. Dispose it: it kills what it started.
 /// </summary>
-/// <param name="port">The port of Redis; Garnet and the replicas have the next ones.</param>
-/// <param name="syncs">When Redis syncs its log: its <c>appendfsync</c>, or <c>no</c> for no log at all.</param>
+/// <param name="port">The port of Redis; the other servers and the replicas have the next ones.</param>
+/// <param name="syncs">When Redis and Valkey sync their logs: their <c>appendfsync</c>, or <c>no</c> for no log at all.</param>
 /// <param name="withGarnet">True to start Garnet, too.</param>
 internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAsyncDisposable
 {
+    private const string Redis = "redis-server";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("toystore-bench-redis-").FullName;
     private readonly List<Process> _processes = [];
 
     /// <summary>Those that run.</summary>
     public List<Contender> Contenders { get; } = [];
 
-    /// <summary>Starts them, and waits until they answer.</summary>
+    /// <summary>Starts Redis, and Garnet if that is wanted, and waits until they answer.</summary>
     public async Task StartAsync(TextWriter output)
     {
-        await StartRedisAsync($"Redis ({syncs})", port);
+        await StartRedisAsync($"Redis ({syncs})", port, Redis);
         if (!withGarnet)
         {
             return;
@@ -39,12 +41,37 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
     }
 
+    /// <summary>Starts Redis, Valkey and Kvrocks, each given as a path or a name on the PATH. Says which of them cannot be found.</summary>
+    public async Task StartThoseFoundAsync(TextWriter output, string redis, string valkey, string kvrocks)
+    {
+        await TryAsync("Redis", "--redis", redis, () => StartRedisAsync($"Redis ({syncs})", port, redis));
+        await TryAsync("Valkey", "--valkey", valkey, () => StartRedisAsync($"Valkey ({syncs})", port + 1, valkey));
+
+        // By default Kvrocks hands its log to the operating system and does not sync it, like the durability "os".
+        string[] words = ["--port", $"{port + 2}", "--bind", "127.0.0.1", "--dir", FolderOf(port + 2)];
+        await TryAsync("Kvrocks", "--kvrocks", kvrocks, () => StartAsync("Kvrocks", port + 2, kvrocks, words));
+
+        async Task TryAsync(string name, string option, string program, Func<Task> startAsync)
+        {
+            try
+            {
+                using var version = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })!;
+                await output.WriteLineAsync($"{name}: {(await version.StandardOutput.ReadToEndAsync()).Trim()}");
+                await startAsync();
+            }
+            catch (Win32Exception)
+            {
+                await output.WriteLineAsync($"{name} is left out: {program} was not found. Put it on the PATH, or name it with {option}.");
+            }
+        }
+    }
+
     /// <summary>Starts replicas of Redis, which need some seconds until they follow it.</summary>
     public async Task StartReplicasAsync(int count)
     {
         for (var replica = 1; replica <= count; replica++)
         {
-            await StartRedisAsync($"replica {replica}", port + 1 + replica, "--replicaof", "127.0.0.1", $"{port}");
+            await StartRedisAsync($"replica {replica}", port + 1 + replica, Redis, "--replicaof", "127.0.0.1", $"{port}");
         }
     }
 
@@ -61,11 +88,17 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         Directory.Delete(_folder, recursive: true);
     }
 
-    private Task StartRedisAsync(string name, int at, params string[] words)
+    private string FolderOf(int at) => Directory.CreateDirectory(Path.Combine(_folder, $"{at}")).FullName;
+
+    private Task StartRedisAsync(string name, int at, string program, params string[] words)
     {
-        var folder = Directory.CreateDirectory(Path.Combine(_folder, $"{at}")).FullName;
         string[] log = syncs == "no" ? ["--appendonly", "no"] : ["--appendonly", "yes", "--appendfsync", syncs];
-        return StartAsync(name, at, "redis-server", ["--port", $"{at}", "--save", "", "--dir", folder, .. log, .. words]);
+        return StartAsync(
+            name,
+            at,
+            program,
+            ["--port", $"{at}", "--bind", "127.0.0.1", "--save", "", "--dir", FolderOf(at), .. log, .. words]
+        );
     }
 
     private async Task StartAsync(string name, int at, string program, string[] words)

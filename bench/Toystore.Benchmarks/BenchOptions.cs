@@ -1,0 +1,51 @@
+using System.CommandLine;
+
+namespace Toystore.Benchmarks;
+
+/// <summary>Command-line options that several benchmarks have.</summary>
+internal static class BenchOptions
+{
+    /// <summary>Returns an option for a number of 1 or more.</summary>
+    public static Option<int> Count(string name, int usual, string description)
+    {
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [var token] && int.TryParse(token.Value, provider: null, out var count) && count < 1)
+            {
+                result.AddError($"{name} must be at least 1.");
+            }
+        });
+        return option;
+    }
+
+    /// <summary>Returns the option that names other builds of Toystore.</summary>
+    public static Option<Build[]> Builds() =>
+        new("--build")
+        {
+            Description = "Another build to compare with, as NAME=PATH of its toystore.dll. May be repeated.",
+            DefaultValueFactory = static _ => [],
+            CustomParser = static result =>
+            {
+                var builds = new List<Build>();
+                foreach (var token in result.Tokens)
+                {
+                    if (token.Value.Split('=', 2) is [var name, var path] && File.Exists(path))
+                    {
+                        builds.Add(new Build(name, path));
+                    }
+                    else
+                    {
+                        result.AddError(
+                            $"{token.Value} names no build. Write NAME=PATH, with the path of src/Toystore.Cli/bin/Release/publish/toystore.dll in another checkout."
+                        );
+                    }
+                }
+
+                return [.. builds];
+            },
+        };
+}
+
+/// <summary>A build of Toystore: its name in the results, and the path of its <c>toystore.dll</c>.</summary>
+internal sealed record Build(string Name, string Path);

@@ -1,0 +1,152 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Toystore.Benchmarks;
+
+/// <summary>
+/// The rates of plain requests, atomic operations, hashes and a script: builds of Toystore with one node and with three, in turn with
+/// Redis, Valkey and Kvrocks. Needs <c>redis-benchmark</c>, and leaves out the servers that it cannot find.
+/// </summary>
+internal static class RedisCommandRates
+{
+    private const int FirstPort = 20_700;
+    private const int PortsOfCluster = 10;
+    private const int Keys = 10_000;
+    private const int Pipeline = 16;
+    private const int TimesForPlain = 5; // plain requests are so much faster that as many would be too few to time
+    private const string Any = "__rand_int__"; // redis-benchmark puts twelve digits there
+    private const string ThisBuild = "this build";
+    private const string RateLimiter =
+        "local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n";
+
+    private static readonly string Value = new('x', 100);
+
+    public static Task<int> RunAsync(TextWriter output, string[] args)
+    {
+        var requests = BenchOptions.Count(
+            "--requests",
+            300_000,
+            $"The requests of one run; {TimesForPlain} times as many for GET and SET."
+        );
+        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each server, after one to warm up.");
+        var builds = BenchOptions.Builds();
+        var (redis, valkey, kvrocks) = (
+            Server("--redis", "redis-server"),
+            Server("--valkey", "valkey-server"),
+            Server("--kvrocks", "kvrocks")
+        );
+        var command = new RootCommand("Compares the rates of Redis commands.") { requests, rounds, builds, redis, valkey, kvrocks };
+        command.SetAction(
+            async (parsed, _) =>
+            {
+                await using var rivals = new RedisRivals(FirstPort - 10, "everysec", withGarnet: false);
+                await rivals.StartThoseFoundAsync(output, parsed.GetValue(redis)!, parsed.GetValue(valkey)!, parsed.GetValue(kvrocks)!);
+                var loads = Loads(parsed.GetValue(requests));
+                await CompareAsync(output, rivals.Contenders, parsed.GetValue(builds)!, loads, parsed.GetValue(rounds));
+            }
+        );
+        return command.Parse(args).InvokeAsync();
+
+        static Option<string> Server(string name, string usual) =>
+            new(name) { Description = "The server's program: a path, or a name on the PATH.", DefaultValueFactory = _ => usual };
+    }
+
+    // Each read comes after the load that writes its keys.
+    private static RedisLoad[] Loads(int requests) =>
+        [
+            RedisLoads.Benchmark("SET", Pipeline, TimesForPlain * requests, "SET", $"key:{Any}", Value),
+            RedisLoads.Benchmark("GET", Pipeline, TimesForPlain * requests, "GET", $"key:{Any}"),
+            RedisLoads.Benchmark("INCR", Pipeline, requests, "INCR", $"counter:{Any}"),
+            RedisLoads.Benchmark("SET NX PX", Pipeline, requests, "SET", $"lock:{Any}", Value, "NX", "PX", "30000"),
+            RedisLoads.Benchmark("HSET", Pipeline, requests, "HSET", $"hash:{Any}", "absexp", "-1", "sldexp", "-1", "data", Value),
+            RedisLoads.Benchmark("HMGET", Pipeline, requests, "HMGET", $"hash:{Any}", "absexp", "sldexp", "data"),
+            RedisLoads.Benchmark("EVAL", Pipeline, requests, "EVAL", RateLimiter, "1", $"rate:{Any}", "60000"),
+        ];
+
+    private static async Task CompareAsync(TextWriter output, List<Contender> rivals, Build[] others, RedisLoad[] loads, int rounds)
+    {
+        var (contenders, clusters) = (new List<Contender>(rivals), new List<BenchCluster>());
+        var ratios = new List<(Contender Own, Contender Other)>();
+        try
+        {
+            foreach (var nodes in (int[])[1, 3])
+            {
+                var first = contenders.Count;
+                foreach (var build in others.Append(new Build(ThisBuild, BenchCluster.Toystore)))
+                {
+                    var cluster = new BenchCluster(nodes, FirstPort + (PortsOfCluster * clusters.Count), "os") { Executable = build.Path };
+                    clusters.Add(cluster);
+                    await cluster.StartAsync();
+                    await cluster.RestAsync();
+                    contenders.Add(cluster.AsContender($"{build.Name}, {(nodes == 1 ? "one node" : "three nodes")}"));
+                }
+
+                ratios.AddRange(contenders[first..^1].Concat(nodes == 1 ? rivals : []).Select(other => (contenders[^1], other)));
+            }
+
+            var found = contenders.ToDictionary(static contender => contender, static _ => new List<List<RunFigures>>());
+            foreach (var load in loads)
+            {
+                await output.WriteLineAsync($"{load.Name}: {load.Requests} requests a run");
+                foreach (var (contender, runs) in contenders.Zip(await RedisComparison.MeasureAsync(rounds, load, contenders, Keys)))
+                {
+                    found[contender].Add(runs);
+                }
+            }
+
+            await PrintAsync(output, loads, contenders, ratios, found);
+        }
+        finally
+        {
+            foreach (var cluster in clusters)
+            {
+                await cluster.DisposeAsync();
+            }
+        }
+    }
+
+    // `found`: the runs of each contender, by load.
+    private static async Task PrintAsync(
+        TextWriter output,
+        RedisLoad[] loads,
+        List<Contender> contenders,
+        List<(Contender Own, Contender Other)> ratios,
+        Dictionary<Contender, List<List<RunFigures>>> found
+    )
+    {
+        await TableAsync("requests a second", Medians(contenders, static run => run.Rate, "N0"));
+        await TableAsync(
+            "times the rate (range)",
+            ratios.Select(pair => ($"{pair.Own.Name}, against {pair.Other.Name}", found[pair.Own].Zip(found[pair.Other], Ratio)))
+        );
+        await TableAsync("processor time of a request, µs", Medians(contenders, static run => run.Microseconds, "0.0"));
+        await TableAsync(
+            "bytes allocated for a request, by all nodes",
+            Medians(contenders.Where(static contender => contender.AllocatedAsync is not null), static run => run.AllocatedBytes, "N0")
+        );
+
+        IEnumerable<(string, IEnumerable<string>)> Medians(IEnumerable<Contender> rows, Func<RunFigures, double> figure, string format) =>
+            rows.Select(row =>
+                (
+                    row.Name,
+                    found[row].Select(runs => BenchCluster.Median(runs.Select(figure)).ToString(format, CultureInfo.InvariantCulture))
+                )
+            );
+
+        async Task TableAsync(string title, IEnumerable<(string Name, IEnumerable<string> Cells)> rows)
+        {
+            await output.WriteLineAsync($"\n| {title} | {string.Join(" | ", loads.Select(static load => load.Name))} |");
+            await output.WriteLineAsync($"|{string.Concat(Enumerable.Repeat("---|", loads.Length + 1))}");
+            foreach (var (name, cells) in rows)
+            {
+                await output.WriteLineAsync($"| {name} | {string.Join(" | ", cells)} |");
+            }
+        }
+    }
+
+    private static string Ratio(List<RunFigures> own, List<RunFigures> other)
+    {
+        var ratios = own.Zip(other, static (ours, theirs) => ours.Rate / theirs.Rate).ToList();
+        return string.Create(CultureInfo.InvariantCulture, $"{BenchCluster.Median(ratios):0.00} ({ratios.Min():0.00}-{ratios.Max():0.00})");
+    }
+}
