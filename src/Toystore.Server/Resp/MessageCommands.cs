@@ -19,6 +19,10 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
         "The node is starting, and reaches no others yet. Nothing was sent."
     );
 
+    private static readonly Reply TooManyPatterns = new Reply.Error(
+        "ERR Matching this node's patterns with each message would take too long; nothing was subscribed. Use SUBSCRIBE, fewer patterns, or patterns with less text after the first *."
+    );
+
     public IEnumerable<Command> All =>
         [
             Publish("publish", ChannelKind.Channel),
@@ -57,6 +61,11 @@ internal sealed class MessageCommands(Listeners listeners, Func<Publisher?> publ
             if ((IsTooLong(request, 1, request.Count) ? Errors.LongChannel : gone()) is { } problem)
             {
                 return new ValueTask<Reply>(problem);
+            }
+
+            if (kind == ChannelKind.Pattern && !listeners.HasCapacityFor(Enumerable.Range(1, request.Count - 1).Select(at => request[at])))
+            {
+                return new ValueTask<Reply>(TooManyPatterns);
             }
 
             session.Subscriptions ??= new Subscriptions(listeners, session);

@@ -122,6 +122,16 @@ public sealed class MessageTests
     }
 
     [Fact]
+    public async Task Patterns_that_would_make_each_message_slow_are_refused_together()
+    {
+        await using var client = _server.Connect();
+        var patterns = Enumerable.Range(0, 5).Select(static at => $"{at}*{new string('a', 4000)}");
+        var refusal = await client.AskAsync($"PSUBSCRIBE plain* {string.Join(' ', patterns)}");
+        Assert.StartsWith("-ERR Matching this node's patterns", refusal, StringComparison.Ordinal);
+        Assert.Equal("[psubscribe news.* :1]", await client.AskAsync("PSUBSCRIBE news.*"));
+    }
+
+    [Fact]
     public async Task A_client_that_leaves_too_much_unread_is_disconnected_and_others_are_not()
     {
         await using var client = _server.Connect(unreadBytesMax: 1000);
