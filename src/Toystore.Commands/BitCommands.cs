@@ -13,7 +13,7 @@ internal static class BitCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            Steps("setbit", 4, Set) with
+            Atomic("setbit", 4, Set) with
             {
                 PadsTo = static request => request.TryInteger(2, out var offset) ? offset / 8 : 0,
             },
@@ -24,7 +24,7 @@ internal static class BitCommands
             {
                 KeyFirst = 2,
                 KeyLast = -1,
-                IsStep = ReadsItsTarget,
+                IsAtomic = ReadsItsTarget,
             },
             .. BitFieldCommand.All,
         ];

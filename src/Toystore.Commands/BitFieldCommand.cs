@@ -23,7 +23,7 @@ internal static class BitFieldCommand
         [
             Merges("bitfield", -2, static (keys, request) => Run(keys, request, mayWrite: true)) with
             {
-                IsStep = Writes,
+                IsAtomic = Writes,
                 OnlyReads = static request => !Writes(request),
                 PadsTo = PadsTo,
             },

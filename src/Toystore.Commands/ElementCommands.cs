@@ -28,7 +28,7 @@ internal static class ElementCommands
                     Reads("toy.elements", 6, Read),
                     Reads("toy.whole", 6, Read) with
                     {
-                        IsStep = static _ => true,
+                        IsAtomic = static _ => true,
                     },
                     Merges("toy.add", -7, Add),
                     Merges("toy.remove", -3, Remove),

@@ -10,7 +10,7 @@ internal static class GeoCommands
         [
             Merges("geoadd", -5, Add) with
             {
-                IsStep = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
+                IsAtomic = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
             },
             Reads("geopos", -2, static (keys, request) => OfEach(keys, request, Position, Reply.NullArray.Instance)),
             Reads("geohash", -2, static (keys, request) =>

@@ -10,7 +10,7 @@ namespace Toystore.Commands;
 internal static class HyperLogLogCommands
 {
     public static IEnumerable<StoreCommand> All =>
-        [Steps("pfadd", -2, Add), Steps("pfmerge", -2, Merge) with { KeyLast = -1 }, Reads("pfcount", -2, Count) with { KeyLast = -1 }];
+        [Atomic("pfadd", -2, Add), Atomic("pfmerge", -2, Merge) with { KeyLast = -1 }, Reads("pfcount", -2, Count) with { KeyLast = -1 }];
 
     private static Reply Add(Keyspace keys, Words request)
     {

@@ -38,7 +38,7 @@ internal static class KeyCommands
             Expires("pexpireat", isSeconds: false, isFromNow: false),
             WritesAnywhere("persist", 2, PersistAsync) with
             {
-                IsStep = static _ => false,
+                IsAtomic = static _ => false,
             },
             WritesAnywhere("rename", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: false)) with
             {
@@ -58,7 +58,7 @@ internal static class KeyCommands
     private static StoreCommand Expires(string name, bool isSeconds, bool isFromNow) =>
         WritesAnywhere(name, -3, (keys, request) => ExpireAsync(keys, request, isSeconds, isFromNow)) with
         {
-            IsStep = static request => request.Count > 3,
+            IsAtomic = static request => request.Count > 3,
         };
 
     private static async ValueTask<Reply> DeleteAsync(IKeys keys, Words request)

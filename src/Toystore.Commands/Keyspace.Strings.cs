@@ -10,10 +10,10 @@ internal sealed partial class Keyspace : IKeys
     private const int PackedIntegersMax = 512;
 
     /// <summary>
-    /// True if a command has turned out to be a step (<see cref="StoreCommand.IsStep"/>): a new expiry writes a string again as it was
+    /// True if a command has turned out to be a step (<see cref="StoreCommand.IsAtomic"/>): a new expiry writes a string again as it was
     /// found, which would undo what the other side of a partition has made of it.
     /// </summary>
-    public bool HasStepped { get; set; }
+    public bool HasTurnedAtomic { get; set; }
 
     /// <summary>Says what a key holds.</summary>
     public KeyLook Look(Key key) =>
@@ -70,7 +70,7 @@ internal sealed partial class Keyspace : IKeys
             content.Type > KeyType.String ? new Value(default, null, content.ExpiresAt) : content.String,
             now
         );
-        HasStepped |= (content.Type == KeyType.String || this[key].IsUnread) && this[key].Changes == 0;
+        HasTurnedAtomic |= (content.Type == KeyType.String || this[key].IsUnread) && this[key].Changes == 0;
         if (result!.IsChanged)
         {
             Set(

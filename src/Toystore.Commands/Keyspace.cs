@@ -89,7 +89,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// makes keys of what it draws would never have them all.</param>
     /// <param name="isBrief">See <see cref="IsBrief"/>.</param>
     public void BeginJob(ulong seed, bool isBrief = false) =>
-        (_seed, _draws, HasStepped, IsBrief, BriefScriptSteps) = (seed, null, false, isBrief, BriefScriptStepsMax);
+        (_seed, _draws, HasTurnedAtomic, IsBrief, BriefScriptSteps) = (seed, null, false, isBrief, BriefScriptStepsMax);
 
     /// <summary>Takes a key back that no command has changed.</summary>
     public void Close(Key key) => _open.Remove(key);
@@ -296,7 +296,10 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         if (after?.Length > (before?.Length ?? -1) && collection.Memory + after.Length > limits.CollectionBytesMax)
         {
             throw new CommandException(
-                Errors.Of(ErrorCause.TooLarge, $"A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys.")
+                Errors.Of(
+                    ErrorCause.TooLarge,
+                    $"A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
+                )
             );
         }
 

@@ -15,8 +15,8 @@ internal static class ListCommands
             Merges("linsert", 5, Insert),
             Merges("lrem", 4, Remove),
             Merges("ltrim", 4, Trim),
-            Steps("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
-            Steps("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
+            Atomic("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
+            Atomic("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
             Popping.Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: true, 1)[0].Value)]),
             Popping.Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: false, 1)[0].Value)]),
             .. Popping.OfMany("lmpop", KeyType.List, ("LEFT", "RIGHT"), static (list, isLeft, count) => Values(Take(list, isLeft, count))),
@@ -205,7 +205,7 @@ internal static class ListCommands
         request.Is(index, "LEFT"u8) || (request.Is(index, "RIGHT"u8) ? false : throw new CommandException(Errors.Syntax));
 
     private static StoreCommand Moving(string name, int arity, Func<Words, (bool FromLeft, bool ToLeft)> endsOf, bool waits) =>
-        Steps(name, arity, (keys, request) =>
+        Atomic(name, arity, (keys, request) =>
         {
             var ends = endsOf(request);
             _ = waits ? request.Timeout(arity - 1) : default;

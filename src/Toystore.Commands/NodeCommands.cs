@@ -48,25 +48,25 @@ internal static class NodeCommands
                     [
                         Reads(Version, 2, VersionOf) with
                         {
-                            IsStep = static _ => true,
+                            IsAtomic = static _ => true,
                         },
                         Reads(Await, 3, VersionOf),
-                        Steps(Settle, 2, SettleHead),
+                        Atomic(Settle, 2, SettleHead),
                         Merges(Drop, 2, static (keys, request) =>
                             Reply.Of(request.Key(1) is var key && keys.TypeOf(key) > KeyType.String && keys.Delete(key))
                         ),
-                        Steps(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
+                        Atomic(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),
                         WritesAnywhere(Copy, 5, CopyAsync) with
                         {
                             KeyLast = 2,
                             FindTarget = static _ => 2,
-                            IsStep = static request => request.Is(3, "0"u8),
+                            IsAtomic = static request => request.Is(3, "0"u8),
                         },
                         WritesAnywhere(Expire, 4, ExpireAsync) with
                         {
-                            IsStep = static request => !request.Is(3, "0"u8),
+                            IsAtomic = static request => !request.Is(3, "0"u8),
                         },
                     ]
             ).Select(command => command with { Users = CommandUsers.Nodes }),

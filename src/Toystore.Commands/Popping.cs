@@ -8,7 +8,7 @@ internal static class Popping
     /// <param name="type">The type of its keys.</param>
     /// <param name="pop">Pops from a collection, and returns what follows the key in the reply.</param>
     public static StoreCommand Blocking(string name, KeyType type, Func<Collection, IEnumerable<Reply>> pop) =>
-        StoreCommand.Steps(name, -3, (keys, request) =>
+        StoreCommand.Atomic(name, -3, (keys, request) =>
         {
             request.Timeout(request.Count - 1);
             return FromFirst(keys, request, Enumerable.Range(1, request.Count - 2), type, pop);
@@ -37,7 +37,7 @@ internal static class Popping
         return [Form(name, counted: 1), Form($"b{name}", counted: 2) with { WaitsFor = TimeoutOf }];
 
         StoreCommand Form(string called, int counted) =>
-            StoreCommand.Steps(called, -3 - counted, (keys, request) => Run(keys, request, counted)) with
+            StoreCommand.Atomic(called, -3 - counted, (keys, request) => Run(keys, request, counted)) with
             {
                 KeyFirst = 0,
                 KeyLast = 0,

@@ -13,8 +13,8 @@ internal static class SetCommands
         [
             Merges("sadd", -3, Add),
             Merges("srem", -3, static (keys, request) => Remove(Find(keys, request), request)),
-            Steps("spop", -2, Pop),
-            Steps("smove", 4, Move) with
+            Atomic("spop", -2, Pop),
+            Atomic("smove", 4, Move) with
             {
                 KeyLast = 2,
                 AcrossSlotsAsync = MoveAsync,

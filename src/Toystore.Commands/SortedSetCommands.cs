@@ -13,12 +13,12 @@ internal static class SortedSetCommands
         [
             Merges("zadd", -4, Add) with
             {
-                IsStep = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
+                IsAtomic = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
             },
             Merges("zrem", -3, static (keys, request) => SetCommands.Remove(Find(keys, request), request)),
-            Steps("zincrby", 4, Add),
-            Steps("zpopmin", -2, static (keys, request) => Pop(keys, request, isLow: true)),
-            Steps("zpopmax", -2, static (keys, request) => Pop(keys, request, isLow: false)),
+            Atomic("zincrby", 4, Add),
+            Atomic("zpopmin", -2, static (keys, request) => Pop(keys, request, isLow: true)),
+            Atomic("zpopmax", -2, static (keys, request) => Pop(keys, request, isLow: false)),
             Popping.Blocking("bzpopmin", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: true, 1))),
             Popping.Blocking("bzpopmax", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: false, 1))),
             .. Popping.OfMany("zmpop", KeyType.SortedSet, ("MIN", "MAX"), PopMany),

@@ -19,7 +19,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// The function that says whether a request is a step: what it writes depends on what it finds, as with a pop. A step needs strict
     /// quorums, and is refused on the smaller side of a partition. Other writes are done there, and merged afterwards.
     /// </summary>
-    public Func<Words, bool> IsStep { get; init; } = static _ => false;
+    public Func<Words, bool> IsAtomic { get; init; } = static _ => false;
 
     /// <summary>The function that says whether a request is a plain write, which any owner takes without the leader.</summary>
     public Func<Words, bool> IsPlain { get; init; } = static _ => false;
@@ -87,11 +87,11 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>Returns a command that writes its first argument's key on any side of a partition.</summary>
     public static StoreCommand Merges(string name, int arity, Func<Keyspace, Words, Reply> run) => new(name, arity, run) { IsWrite = true };
 
-    /// <summary>Returns a command that is a step (<see cref="IsStep"/>) on its first argument's key.</summary>
-    public static StoreCommand Steps(string name, int arity, Func<Keyspace, Words, Reply> run) =>
+    /// <summary>Returns a command that is a step (<see cref="IsAtomic"/>) on its first argument's key.</summary>
+    public static StoreCommand Atomic(string name, int arity, Func<Keyspace, Words, Reply> run) =>
         Merges(name, arity, run) with
         {
-            IsStep = static _ => true,
+            IsAtomic = static _ => true,
         };
 
     /// <summary>Returns a command that reads, with an action for any <see cref="IKeys"/>.</summary>
@@ -103,7 +103,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
         ReadsAnywhere(name, arity, run) with
         {
             IsWrite = true,
-            IsStep = static _ => true,
+            IsAtomic = static _ => true,
         };
 
     /// <summary>Returns a command that sets or deletes keys whatever they hold, with an action for any <see cref="IKeys"/>.</summary>

@@ -24,7 +24,7 @@ internal static class StringCommands
             WritesAnywhere("set", -3, SetStringCommand.RunAsync) with
             {
                 IsPlain = SetStringCommand.IsPlain,
-                IsStep = static request => !SetStringCommand.IsPlain(request),
+                IsAtomic = static request => !SetStringCommand.IsPlain(request),
             },
             WritesAnywhere("setnx", 3, SetIfAbsentAsync),
             WritesPlainly("setex", 4, SetExpiringAsync),

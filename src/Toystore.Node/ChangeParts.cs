@@ -12,20 +12,13 @@ internal sealed class ChangeParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
-    private readonly CollectionParts _collections;
+    private readonly JobParts _jobs;
     private readonly IPeers _peers;
     private readonly AbsenceTimes _absences;
 
-    public ChangeParts(
-        NodeBasis basis,
-        CopyParts copies,
-        HealingParts healing,
-        CollectionParts collections,
-        MembershipLoop? membership,
-        IPeers peers
-    )
+    public ChangeParts(NodeBasis basis, CopyParts copies, HealingParts healing, JobParts jobs, MembershipLoop? membership, IPeers peers)
     {
-        (_basis, _copies, _healing, _collections, _peers) = (basis, copies, healing, collections, peers);
+        (_basis, _copies, _healing, _jobs, _peers) = (basis, copies, healing, jobs, peers);
         var seams = basis.Seams;
         Succession = new Succession(
             basis.Cluster,
@@ -81,7 +74,7 @@ internal sealed class ChangeParts
                 settled.Epoch,
                 gained,
                 stayed,
-                _collections.Commands.Leaving.CloseIf(isEmptied),
+                _jobs.Commands.Leaving.CloseIf(isEmptied),
                 HasRoom: state.Writable == StoreWrite.Done
             )
             {

@@ -30,7 +30,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly NodeSeams _seams;
     private readonly CopyParts _copies;
     private readonly RequestParts _requests;
-    private readonly CollectionParts _collections;
+    private readonly JobParts _jobs;
     private readonly HealingParts _healing;
     private readonly ChangeParts _changes;
     private readonly OperatorParts _operators;
@@ -51,24 +51,24 @@ internal sealed class NodeEngine : IAsyncDisposable
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
         _operators = new OperatorParts(_basis, _copies, _healing, Membership, Peers);
         Publisher = new Publisher(seams.Listeners, new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time).Ask);
-        _collections = new CollectionParts(_basis, _copies, _requests, Publisher);
-        _changes = new ChangeParts(_basis, _copies, _healing, _collections, Membership, Peers);
-        _healing.Scrubber.FoundBareHead = _collections.Tidier.Note;
-        _healing.Sweeper.IsAhead = () => _collections.Tidier.IsBehind;
-        Store = new CollectionStore(_requests.Router, _collections.Commands);
+        _jobs = new JobParts(_basis, _copies, _requests, Publisher);
+        _changes = new ChangeParts(_basis, _copies, _healing, _jobs, Membership, Peers);
+        _healing.Scrubber.FoundBareHead = _jobs.Tidier.Note;
+        _healing.Sweeper.IsAhead = () => _jobs.Tidier.IsBehind;
+        Store = new CollectionStore(_requests.Router, _jobs.Commands);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
-        Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _collections.Commands);
-        _service = new PeerService(_basis, _copies, _requests, _collections, _healing, _operators, Publisher, slots, Membership);
+        Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _jobs.Commands);
+        _service = new PeerService(_basis, _copies, _requests, _jobs, _healing, _operators, Publisher, slots, Membership);
     }
 
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store { get; }
 
     /// <summary>Runs Redis commands on collections, transactions and scripts.</summary>
-    public CommandRouter Commands => _collections.Commands;
+    public CommandRouter Commands => _jobs.Commands;
 
     /// <summary>An estimate of the memory that collections take at this node, in bytes.</summary>
-    public long CollectionBytes => _collections.Cache.Bytes;
+    public long CollectionBytes => _jobs.Cache.Bytes;
 
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }
@@ -139,7 +139,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         {
             _copies.Trees,
             _healing.Sweeper,
-            _collections.Tidier,
+            _jobs.Tidier,
             _healing.Mender,
             _healing.Scrubber,
             _healing.Exchanges,
@@ -159,12 +159,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// Returns the lengths of this node's queues and tables, except those of its connections, which <see cref="IPeers.Health"/> reports.
     /// </summary>
     public IEnumerable<QueueReading> Queues() =>
-        [
-            .. _requests.Router.Queues(),
-            .. _collections.Runner.Queues(),
-            .. _copies.Replica.Queues(),
-            new("alarms", _basis.Wheel.Count, null),
-        ];
+        [.. _requests.Router.Queues(), .. _jobs.Leader.Queues(), .. _copies.Replica.Queues(), new("alarms", _basis.Wheel.Count, null)];
 
     /// <summary>Called when another node has a topology that this node does not have.</summary>
     public Action<NodeId, Epoch> HeardOf

@@ -82,6 +82,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
             return Task.CompletedTask;
         };
 
+    /// <summary>The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryShares.Jobs"/> holds.</summary>
+    public int? LargeWritesMax { get; init; }
+
     /// <summary>The number of long computations that run at a time.</summary>
     public int ThreadsAside { get; init; } = 2;
 

@@ -29,7 +29,7 @@ internal sealed partial class PeerService(
     NodeBasis basis,
     CopyParts copies,
     RequestParts requests,
-    CollectionParts collections,
+    JobParts jobs,
     HealingParts healing,
     OperatorParts operators,
     Publisher publisher,
@@ -185,10 +185,10 @@ internal sealed partial class PeerService(
                 owns: write.Options.DependsOnValue || write.Options.Sloppy == false
             ) ?? CoordinateAsync(snapshot, write, call.Deadline),
             PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
-            PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? collections.Local.AnswerAsync(scan),
-            PeerRequest.RunJobs jobs => Refusal(snapshot, call, jobs.Slot, owns: false) is { } refusal
+            PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? jobs.Local.AnswerAsync(scan),
+            PeerRequest.RunJobs run => Refusal(snapshot, call, run.Slot, owns: false) is { } refusal
                 ? new ValueTask<PeerReply>(refusal)
-                : collections.Runner.AnswerAsync(jobs, snapshot.Topology.SinceOf(jobs.Slot), call.Deadline),
+                : jobs.Leader.AnswerAsync(run, snapshot.Topology.SinceOf(run.Slot), call.Deadline),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerRoundsAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
@@ -463,7 +463,7 @@ internal sealed partial class PeerService(
         var (key, value, options) = write;
         var outcome =
             !requests.Coordinator.CanStore(value) ? requests.Coordinator.Unwritable()
-            : options.DependsOnValue ? await collections.Runner.WriteAsync(snapshot, key, value, options, deadline)
+            : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, key, value, options, deadline)
             : await requests.Coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline);
         return outcome is null ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch) : new PeerReply.Written(outcome);
     }

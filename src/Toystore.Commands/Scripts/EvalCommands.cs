@@ -15,7 +15,7 @@ internal static class EvalCommands
         (
             (StoreCommand[])
                 [
-                    StoreCommand.Steps("eval", -3, static (keys, request) => Evaluate(keys, request, mayWrite: true)),
+                    StoreCommand.Atomic("eval", -3, static (keys, request) => Evaluate(keys, request, mayWrite: true)),
                     StoreCommand.Reads("eval_ro", -3, static (keys, request) => Evaluate(keys, request, mayWrite: false)),
                 ]
         ).Select(command =>

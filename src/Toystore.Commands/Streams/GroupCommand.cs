@@ -16,7 +16,7 @@ internal static class GroupCommand
         ) with
         {
             IsWrite = true,
-            IsStep = static _ => true,
+            IsAtomic = static _ => true,
         };
 
     private static StoredStream StreamOf(Keyspace keys, Words request) =>

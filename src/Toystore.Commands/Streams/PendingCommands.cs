@@ -12,9 +12,9 @@ internal static class PendingCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            Steps("xack", -4, Acknowledge),
-            Steps("xclaim", -6, Claim),
-            Steps("xautoclaim", -6, ClaimIdle),
+            Atomic("xack", -4, Acknowledge),
+            Atomic("xclaim", -6, Claim),
+            Atomic("xautoclaim", -6, ClaimIdle),
             Reads("xpending", -3, static (keys, request) => request.Count == 3 ? Summarize(GroupOf(keys, request)) : List(keys, request)),
         ];
 

@@ -14,11 +14,11 @@ internal static class ReadCommands
             {
                 BeforeWaitingAsync = WithFixedIdsAsync,
             },
-            OfSeveral(Steps("xreadgroup", -7, Read)),
+            OfSeveral(Atomic("xreadgroup", -7, Read)),
             Reads(LastId, -2, LastIdOf) with
             {
                 Users = CommandUsers.Nodes,
-                IsStep = static request => request.Count > 2,
+                IsAtomic = static request => request.Count > 2,
             },
         ];
 

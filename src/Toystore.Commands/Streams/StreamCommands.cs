@@ -9,11 +9,11 @@ internal static class StreamCommands
         [
             Merges("xadd", -5, Add) with
             {
-                IsStep = NamesId,
+                IsAtomic = NamesId,
             },
             Merges("xdel", -3, Delete),
             Merges("xtrim", -4, Trim),
-            Steps("xsetid", -3, SetId),
+            Atomic("xsetid", -3, SetId),
             Reads("xlen", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Entries.Count ?? 0)),
             Reads("xrange", -4, static (keys, request) => Range(keys, request, isReversed: false)),
             Reads("xrevrange", -4, static (keys, request) => Range(keys, request, isReversed: true)),

@@ -262,7 +262,7 @@ internal sealed partial class Replica
                 _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
                 : _latest is not { } underway ? replica.TryReadPlain(place, valueBytes, _peeked, out _copy)
                 : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
-            isPlain = isPlain && _copy.Kind <= ValueKind.Tombstone; // somebody has to be told when a collection ends
+            isPlain = isPlain && _copy.Kind <= ValueKind.Tombstone; // the end of a collection has to be reported as that
             if (isPlain)
             {
                 var hash = StoreOrder.HashOf(place.Key);
@@ -293,7 +293,12 @@ internal sealed partial class Replica
             _members.Add(
                 new Member(_turn, record, isNew ? _copy.Dot : default, part)
                 {
-                    Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false),
+                    Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false)
+                    {
+                        Change = replica.Applied is null
+                            ? default
+                            : new(place.Key, _copy.Dot, _copy.Kind, isNew ? ChangeOrigin.Minted : ChangeOrigin.Arrived),
+                    },
                     FollowsWrite = followsWrite,
                 }
             );

@@ -181,7 +181,7 @@ internal sealed partial class Replica
     // Adds the change of a record to one of the batches, if a sweep makes it smaller.
     private void Plan(PendingSweep sweep, SlotFloor floor, HeldContainer current, StoreBatch freeing, StoreBatch others)
     {
-        var (key, _, lastWriteWins, isOrphan) = sweep.Wanted;
+        var (_, _, lastWriteWins, isOrphan) = sweep.Wanted;
         var known = current.Container.Under(floor.Time);
         var swept = (isOrphan is null ? known : known.Without(isOrphan)).Swept(floor.Time.Physical, lastWriteWins);
         if (floor.IsLost || current.Unknowing || current.Trouble != RecordTrouble.None || !IsSmaller(swept, current.Container, floor.Time))
@@ -193,13 +193,8 @@ internal sealed partial class Replica
         var change = ToChange(sweep.Place, current, next, out var makesRoom, out var trace);
         (makesRoom ? freeing : others).Add(change, makesRoom);
 
-        // A sweep that drops no value of an element changes nothing in its collection, which thousands of arrivals would evict.
-        if (ElementKeys.Has(key.Span) && ValuesOfElement(swept) == ValuesOfElement(current.Container))
-        {
-            trace = trace with { OfCollection = default };
-        }
-
-        (sweep.Next, sweep.MakesRoom, sweep.Trace) = (next, makesRoom, trace);
+        var origin = ValuesOfElement(swept) == ValuesOfElement(current.Container) ? ChangeOrigin.Swept : ChangeOrigin.Purged;
+        (sweep.Next, sweep.MakesRoom, sweep.Trace) = (next, makesRoom, trace.From(origin));
     }
 
     private static int ValuesOfElement(Container record)

@@ -37,10 +37,10 @@ internal sealed partial class Replica(
     public event Action<Key>? FoundGarbled;
 
     /// <summary>
-    /// The action that is told of a record of a collection once its change can be read: an element that no command of this node has
-    /// written, or a key whose head has gone or stands beside other versions. The bytes of the key are valid only during the call.
+    /// Raised when a write of a copy has ended, and can be read. Also if it has failed: the disk may have it all the same. Runs on the thread
+    /// that has ended the write, and must be quick.
     /// </summary>
-    public Action<Key>? CollectionChanged { get; set; }
+    public event AppliedHandler? Applied;
 
     /// <summary>The slots that this node knows; null if it knows all.</summary>
     public KnownSlots? Known { get; init; }
@@ -96,7 +96,7 @@ internal sealed partial class Replica(
 
     /// <summary>
     /// Applies writes of different keys in one slot, all or none. <paramref name="isKnown"/>: says, once an element can be read, whether
-    /// nobody has to be told of it (<see cref="CollectionChanged"/>).
+    /// its collection in memory has it (<see cref="ChangeOrigin.Round"/>).
     /// </summary>
     public ValueTask<LocalWrites> ApplyTogetherAsync(
         StoreKey[] places,
@@ -118,7 +118,7 @@ internal sealed partial class Replica(
 
     /// <inheritdoc/>
     protected override WriteTrace Knowing(in WriteTrace trace, Predicate<Key> isKnown) =>
-        isKnown(trace.OfCollection) ? trace with { OfCollection = default } : trace;
+        isKnown(trace.Change.Key) ? trace.From(ChangeOrigin.Round) : trace;
 
     /// <inheritdoc/>
     /// <remarks>
@@ -172,7 +172,7 @@ internal sealed partial class Replica(
             held.Unknowing && !next.Unknowing
         )
         {
-            OfCollection = ConcernsCollection(place.Key, held.Container, next.Container) ? place.Key : default,
+            Change = Applied is null ? default : AppliedChange.Of(place.Key, held.Container, next.Container, Mint.Actor),
         };
 
         // An absent key is known as far as the slot's floor. A record that knows no more than that can be removed.
@@ -212,15 +212,11 @@ internal sealed partial class Replica(
             untidy.Note(trace.Slot, trace.Hash, at);
         }
 
-        if (trace.OfCollection.Length > 0)
+        if (trace.Change.Key.Length > 0)
         {
-            CollectionChanged?.Invoke(trace.OfCollection);
+            Applied?.Invoke(trace.Change);
         }
     }
-
-    // Any record of an element does: a tombstone may be of one that this node has in memory, and that its disk has refused.
-    private static bool ConcernsCollection(Key key, Container before, Container after) =>
-        ElementKeys.Has(key.Span) || (after.Has(ValueKind.Collection) ? after.Siblings.Length > 1 : before.Has(ValueKind.Collection));
 
     private void Prefetch(StoreKey[] places)
     {
@@ -248,7 +244,10 @@ internal sealed partial class Replica(
     /// <param name="Restores">True if the key was unknown here, and is known once the write has succeeded.</param>
     internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores)
     {
-        /// <summary>The key, if <see cref="CollectionChanged"/> has to be told of it; <c>default</c> otherwise.</summary>
-        public Key OfCollection { get; init; }
+        /// <summary>The change to report to <see cref="Applied"/>; <c>default</c> if nobody listens.</summary>
+        public AppliedChange Change { get; init; }
+
+        /// <summary>Returns the same work for a change of another origin.</summary>
+        public WriteTrace From(ChangeOrigin origin) => this with { Change = Change with { Origin = origin } };
     }
 }

@@ -76,7 +76,7 @@ internal sealed class BlockedClients(JobRouter jobs, TimeSpan retryPause, TimePr
         return (keys.Count > 1 ? [.. keys.Distinct()] : keys, awaited?.Group);
     }
 
-    private bool HasSilentLeader(Key key) => jobs.HasSilentRunner(Slot.Of(key));
+    private bool HasSilentLeader(Key key) => jobs.HasSilentLeader(Slot.Of(key));
 
     private Place Join(Key key, QueueKind kind, BlockedCommand command)
     {

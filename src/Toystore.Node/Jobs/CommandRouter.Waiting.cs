@@ -27,6 +27,9 @@ internal sealed partial class CommandRouter
 
         var job = new Job([request.Kept()]) { RefusesStale = refusesStale };
         var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
-        return timeout is null ? await RunAsync(job) : await _blocked.WaitAsync(job, () => RunAsync(job), deadline, ended);
+        var runs = 0; // only the first is a request of the client
+        return timeout is null
+            ? await RunAsync(job)
+            : await _blocked.WaitAsync(job, () => RunAsync(job, isRequest: runs++ == 0), deadline, ended);
     }
 }

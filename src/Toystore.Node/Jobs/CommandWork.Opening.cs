@@ -42,8 +42,25 @@ internal sealed partial class CommandWork
         _keys.Keys.Count + missing.Count > Keyspace.KeysMax
             ? new Reply.Error($"ERR A command, a transaction or a script may use {Keyspace.KeysMax} keys.")
         : _openedBytes > OpenedBytesMax
-            ? Errors.Of(ErrorCause.TooLarge, $"A transaction or a script may use {OpenedBytesMax >> 20} MiB of keys; nothing was done. Split it.")
+            ? Errors.Of(
+                ErrorCause.TooLarge,
+                $"A transaction or a script may use {OpenedBytesMax >> 20} MiB of keys; nothing was done. Split it."
+            )
         : null;
+
+    // A short request, such as an APPEND, may have a large string written. That is known of those that were read here lately.
+    private bool MayWriteLargeString()
+    {
+        foreach (var (key, read) in _begun)
+        {
+            if (read.Record is null && parts.Coordination.Replica.Large.BytesOf(key) > 0)
+            {
+                return Jobs().Any(static job => job.IsWrite);
+            }
+        }
+
+        return false;
+    }
 
     // The keys beyond the first wave are opened when their job misses them.
     private void BeginNamedKeys(DigestReads reads)

@@ -67,6 +67,11 @@ internal sealed partial class CommandWork
     /// <inheritdoc/>
     protected override void Close(bool hasFailed)
     {
+        if (_writesLarge)
+        {
+            parts.LargeWrites.Leave();
+        }
+
         if (_keys is null)
         {
             return;
@@ -200,7 +205,6 @@ internal sealed partial class CommandWork
                 parts.Cache.Remove(key);
             }
 
-            parts.Wake(key);
             if (cached is { Collection.Count: 0 })
             {
                 parts.Tidier.Note(key);

@@ -47,6 +47,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
     private Keyspace _keys = null!;
     private Deadline _deadline;
     private bool _isAtomic;
+    private bool _writesLarge; // true while it has a place among the large writes
     private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
 
     private TimeProvider Time => parts.Coordination.Time;
@@ -91,6 +92,14 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
     public override async ValueTask<WriteSet?> RunAsync()
     {
         // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
+        if (
+            MayWriteLargeString()
+            && !(_writesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(_deadline.Remaining(Time) / 4, Time)))
+        )
+        {
+            return null;
+        }
+
         await OpenBegunAsync(OpenedBytesMax / 4);
         for (var request = _first; request is not null; request = request.Next)
         {
@@ -162,7 +171,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         }
 
         var hasChanged = _keys.Journal.Count > before;
-        _isAtomic |= hasChanged && (job.IsStep || _keys.HasStepped);
+        _isAtomic |= hasChanged && (job.IsAtomic || _keys.HasTurnedAtomic);
         if (_keys.Journal.Count > 0)
         {
             (_uncommitted ??= new(1)).Add((request, request.Replies.Count, hasChanged));
@@ -179,7 +188,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
     {
         var acceptsStale = batch.AcceptsStale && job.MayBeStale;
         var needed =
-            job.IsStep ? Certainty.Strict
+            job.IsAtomic ? Certainty.Strict
             : job.OnlyWrites ? Certainty.Alone
             : acceptsStale ? Certainty.Stale
             : Certainty.Sloppy;
@@ -192,7 +201,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         for (var runs = 1; ; runs++)
         {
             var certainty = acceptsStale && _certainty < Certainty.Sloppy ? CertaintyOf(job) : _certainty;
-            if (certainty < needed || (batch.IsToDeputy && needed == Certainty.Strict))
+            if (certainty < needed || (batch.IsToFallback && needed == Certainty.Strict))
             {
                 return NoQuorum();
             }
@@ -205,7 +214,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
                 continue;
             }
 
-            if (_keys.HasStepped && (_certainty < Certainty.Strict || batch.IsToDeputy))
+            if (_keys.HasTurnedAtomic && (_certainty < Certainty.Strict || batch.IsToFallback))
             {
                 _keys.UndoTo(before);
                 return NoQuorum();

@@ -43,10 +43,11 @@ internal sealed class ConditionalWork(
             return EndWith(
                 await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
                     ? null
-                    : reading.Transient ?? new WriteOutcome.NotDone(
-                        NotDoneReason.Unavailable,
-                        $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
-                    )
+                    : reading.Transient
+                        ?? new WriteOutcome.NotDone(
+                            NotDoneReason.Unavailable,
+                            $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
+                        )
             );
         }
 

@@ -35,7 +35,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public ClientState? Client { get; set; }
 
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
-    public bool MayBeStale => !RefusesStale && !IsWrite && !IsStep && !IsOfOneSlot;
+    public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsOfOneSlot;
 
     /// <summary>True if the job may use keys that it does not name: a script, or the patterns of a sort.</summary>
     public bool MayUseOtherKeys => IsOfOneSlot || CommandOf(Commands[0]).Name is "sort" or "sort_ro";
@@ -47,7 +47,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
 
     /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
-    public bool IsStep => Summed.IsStep;
+    public bool IsAtomic => Summed.IsAtomic;
 
     /// <summary>True if the job may use keys of its own slot only.</summary>
     public bool IsOfOneSlot => IsTransaction || CommandOf(Commands[0]).IsOfOneSlot;
@@ -94,7 +94,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     private Summary Sum()
     {
-        var sum = new Summary { Keys = new Key[Watched.Count + Commands.Count], IsStep = IsStrict || Watched.Count > 0 };
+        var sum = new Summary { Keys = new Key[Watched.Count + Commands.Count], IsAtomic = IsStrict || Watched.Count > 0 };
         for (var index = 0; index < Watched.Count; index++)
         {
             sum.Add(Watched[index].Key);
@@ -106,7 +106,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             var writes = command.Writes(request);
             sum.IsWrite |= writes;
             sum.HasRead |= !writes;
-            sum.IsStep |= command.IsStep(request);
+            sum.IsAtomic |= command.IsAtomic(request);
             for (var word = 0; word < request.Count; word++)
             {
                 sum.Bytes += request[word].Length;
@@ -131,7 +131,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         public Slot? OnlySlot;
         public bool IsWrite;
         public bool HasRead;
-        public bool IsStep;
+        public bool IsAtomic;
         public long Bytes;
 
         public void Add(Key key)
@@ -150,8 +150,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
 /// <summary>Jobs of one slot that a node has sent together.</summary>
 /// <param name="Jobs">The jobs, in the order in which they have to run.</param>
-/// <param name="IsToDeputy">True if an earlier owner was passed over that may be alive, so that no job may be a step.</param>
-internal sealed record JobBatch(Job[] Jobs, bool IsToDeputy)
+/// <param name="IsToFallback">True if an earlier owner was passed over that may be alive, so that no job may be a step.</param>
+internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
 {
     /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
     public bool IsLastResort { get; init; }

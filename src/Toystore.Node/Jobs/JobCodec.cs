@@ -17,7 +17,7 @@ internal static class JobCodec
     public const int BytesMax = 100 << 20;
 
     private const int BytesBesideWords = 64; // of a usual job
-    private const int ToDeputy = 1;
+    private const int ToFallback = 1;
     private const int LastResort = 2;
     private const int OfTransaction = 1;
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
@@ -64,7 +64,7 @@ internal static class JobCodec
     {
         var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
         var to = new ByteWriter(bytes);
-        to.U8((byte)((batch.IsToDeputy ? ToDeputy : 0) | (batch.IsLastResort ? LastResort : 0)));
+        to.U8((byte)((batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0)));
         to.Count(batch.Jobs.Length);
         foreach (var job in batch.Jobs)
         {
@@ -78,14 +78,14 @@ internal static class JobCodec
     public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
-        var (flags, jobs) = (from.U8(max: ToDeputy | LastResort), new Job[from.Count(bytesEach: 4)]);
+        var (flags, jobs) = (from.U8(max: ToFallback | LastResort), new Job[from.Count(bytesEach: 4)]);
         for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
         {
             jobs[index] = ReadJob(ref from);
         }
 
         return from.IsWhole && jobs.Length > 0
-            ? new JobBatch(jobs, (flags & ToDeputy) != 0) { IsLastResort = (flags & LastResort) != 0 }
+            ? new JobBatch(jobs, (flags & ToFallback) != 0) { IsLastResort = (flags & LastResort) != 0 }
             : null;
     }
 

@@ -18,7 +18,7 @@ namespace Toystore.Node.Jobs;
 /// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot. A client's jobs for one slot keep their order, since only
 /// one batch of the slot is under way at a time. The callers bound the number of jobs. Safe to call from any thread.
 /// </summary>
-internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
+internal sealed class JobRouter(CoordinationParts parts, Leader leader)
 {
     private const int SparesMax = 1024;
 
@@ -63,7 +63,7 @@ internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
     }
 
     /// <summary>True if the leader of a slot is silent, and not yet known to be down.</summary>
-    public bool HasSilentRunner(Slot slot)
+    public bool HasSilentLeader(Slot slot)
     {
         var cluster = parts.Cluster.Now;
         var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
@@ -72,7 +72,7 @@ internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
         return choice.Node is { } leader && _standingOf(leader) == Standing.Silent;
     }
 
-    private static OperationKind KindOf(Job job) => job.IsStep ? OperationKind.Atomic : OperationKind.Merging;
+    private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
 
     // Returns the first jobs, as far as they are of one kind.
     private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
@@ -144,8 +144,8 @@ internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
     {
         var cluster = parts.Cluster.Now;
         var choice = Leadership.Choose(cluster, slot, KindOf(jobs[0]), _standingOf);
-        return choice.Node == cluster.Self && BatchOf(jobs, choice) is var batch && runner.Takes(slot, batch)
-            ? runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline)
+        return choice.Node == cluster.Self && BatchOf(jobs, choice) is var batch && leader.Takes(slot, batch)
+            ? leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline)
             : AskInTurnAsync(cluster, slot, jobs, choice, deadline);
     }
 
@@ -165,7 +165,7 @@ internal sealed class JobRouter(CoordinationParts parts, JobRunner runner)
             var batch = BatchOf(jobs, choice);
             var attempt =
                 node != cluster.Self ? await CallAsync(cluster, slot, node, batch, deadline)
-                : runner.Takes(slot, batch) ? new Attempt(await runner.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
+                : leader.Takes(slot, batch) ? new Attempt(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
                 : Unwritable(parts.Store.Writable, parts.Store.State.Problem);
             if (attempt.Replies is { } replies)
             {

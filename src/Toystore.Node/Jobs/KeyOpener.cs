@@ -39,7 +39,10 @@ internal sealed class KeyOpener(
         Deadline deadline
     )
     {
-        if ((agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline)) is not var (record, certainty, transient))
+        if (
+            (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline))
+            is not var (record, certainty, transient)
+        )
         {
             return null;
         }
@@ -120,8 +123,9 @@ internal sealed class KeyOpener(
                 return new Reading(
                     record,
                     !isStrict ? Certainty.Sloppy
-                    : reading.IsBehindOwn ? Certainty.BehindOwn
-                    : Certainty.Strict, transient
+                        : reading.IsBehindOwn ? Certainty.BehindOwn
+                        : Certainty.Strict,
+                    transient
                 );
             }
 

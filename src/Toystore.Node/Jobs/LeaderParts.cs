@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
@@ -28,6 +27,6 @@ internal sealed record LeaderParts(
     /// <summary>The action that publishes a message of a script.</summary>
     public required Action<Change.Message> Publish { get; init; }
 
-    /// <summary>The action that wakes the clients who wait for a key.</summary>
-    public Action<Key> Wake { get; init; } = static _ => { };
+    /// <summary>The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.</summary>
+    public required Turnstile LargeWrites { get; init; }
 }

@@ -225,7 +225,9 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         var ended = await RunPartAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
         if (ended is Reply.NullArray)
         {
-            ended = await RunPartAsync(new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true });
+            ended = await RunPartAsync(
+                new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true }
+            );
             if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
             {
                 return await RunPartAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)

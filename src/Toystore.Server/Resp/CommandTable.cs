@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using Toystore.Commands;
+using Toystore.Core.Access;
 
 namespace Toystore.Server.Resp;
 
@@ -8,14 +9,6 @@ namespace Toystore.Server.Resp;
 internal sealed class CommandTable
 {
     private const int NameBytesMax = 32;
-
-    // The commands of Redis 7.0 that are not here.
-    private static readonly FrozenSet<string> Lacking = (
-        "bgrewriteaof bgsave debug dump failover fcall fcall_ro function lastsave lolwut migrate module monitor move pfdebug pfselftest "
-        + "psync replconf replicaof restore restore-asking role save shutdown slaveof swapdb sync wait"
-    )
-        .Split(' ')
-        .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private readonly FrozenDictionary<string, Command> _commands;
     private readonly FrozenDictionary<string, Command>.AlternateLookup<ReadOnlySpan<char>> _byName;
@@ -51,11 +44,15 @@ internal sealed class CommandTable
         Find(request[0].Span) switch
         {
             _ when request.Problem is { } problem => (null, new Reply.Error(problem)),
-            null when Lacking.Contains(request.Text(0)) => (null, NotHere("command", request.Text(0))),
+            null when IsOfRedis(request) => (null, NotHere("command", request.Text(0))),
             null => (null, Errors.Unknown(request)),
             { } command when !command.Takes(request.Count) => (null, Reject(command, Errors.Arity(command.Name))),
             { } command => (command, null),
         };
+
+    // The table of rights has all commands of Redis 7.0, also those that are not here.
+    private static bool IsOfRedis(RespRequest request) =>
+        request[0].Length <= NameBytesMax && !request[0].Span.Contains((byte)'|') && Rights.Find(request.Text(0)) is not null;
 
     // Refused requests count in the command's statistics.
     private static Reply Reject(Command command, Reply problem)

@@ -104,7 +104,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         {
             var quorums = QuorumsOf(command.Key);
             command.Needed = Math.Min(command.Needed, quorums.Writes);
-            command.Holders = command.IsStep ? quorums.Strict.Writes : HoldersOf(command);
+            command.Holders = command.IsAtomic ? quorums.Strict.Writes : HoldersOf(command);
         }
 
         history.Note(command, $"is told of {command.Text}: {command.Answer}");

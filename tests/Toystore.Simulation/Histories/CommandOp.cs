@@ -91,7 +91,7 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     public bool MayBeStale { get; set; }
 
     /// <summary>True if it is a step, which strict quorums read and write.</summary>
-    public bool IsStep => kind is CommandKind.Pop or CommandKind.Move or CommandKind.Increment or CommandKind.WatchedIncrement;
+    public bool IsAtomic => kind is CommandKind.Pop or CommandKind.Move or CommandKind.Increment or CommandKind.WatchedIncrement;
 
     /// <summary>False if its client was told that nothing was done.</summary>
     public bool MayHaveHappened => Told != Told.NotDone;

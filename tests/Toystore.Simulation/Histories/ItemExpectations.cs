@@ -121,7 +121,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
 
     // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
     private bool IsStrict(CommandOp read) =>
-        read.IsStep
+        read.IsAtomic
         || read.WasUndisturbed
         || (
             !read.MayBeStale

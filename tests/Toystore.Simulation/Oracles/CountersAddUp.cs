@@ -25,7 +25,7 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
             command.Kind != CommandKind.Read ? command.Number
             : command.Shown is [var (_, text)] ? long.Parse(text, CultureInfo.InvariantCulture)
             : 0;
-        var increments = commands.CommandsOf(command.Key).Where(static other => other.IsStep && other.MayHaveHappened).ToList();
+        var increments = commands.CommandsOf(command.Key).Where(static other => other.IsAtomic && other.MayHaveHappened).ToList();
         if (count > increments.Count)
         {
             Report($"{command} says {count}, and only {increments.Count} increments may have happened.");
@@ -34,9 +34,9 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
         var versions = VersionsOf(command.Key);
         foreach (var other in increments.Where(other => other != command && other.Told == Told.Done))
         {
-            var isBefore = other.End < command.Begin && (command.IsStep ? other.Number >= count : other.Number > count);
+            var isBefore = other.End < command.Begin && (command.IsAtomic ? other.Number >= count : other.Number > count);
             if (
-                (isBefore || (command.IsStep && other.Number == count))
+                (isBefore || (command.IsAtomic && other.Number == count))
                 && expectations.Reaches(other, [.. versions, .. commands.VersionsOf(command.Key)], command)
                 && !HadTwoDeciders(increments, versions)
             )

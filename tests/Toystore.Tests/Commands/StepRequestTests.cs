@@ -21,7 +21,7 @@ public sealed class StepRequestTests
     [InlineData("BITOP OR k other k")]
     [InlineData("PFADD k item")]
     [InlineData("PFMERGE k other")]
-    public void A_write_that_depends_on_what_it_finds_is_a_step(string request) => Assert.True(IsStep(request));
+    public void A_write_that_depends_on_what_it_finds_is_a_step(string request) => Assert.True(IsAtomic(request));
 
     [Theory]
     [InlineData("ZADD k 1 NX")]
@@ -30,11 +30,11 @@ public sealed class StepRequestTests
     [InlineData("GEOADD k 1 1 m")]
     [InlineData("BITFIELD k GET u8 0")]
     [InlineData("BITOP OR k other")]
-    public void Other_writes_are_no_steps(string request) => Assert.False(IsStep(request));
+    public void Other_writes_are_no_steps(string request) => Assert.False(IsAtomic(request));
 
-    private static bool IsStep(string text)
+    private static bool IsAtomic(string text)
     {
         var request = Words.Of(text.Split(' '));
-        return StoreCommands.Find(request.Word(0))!.IsStep(request);
+        return StoreCommands.Find(request.Word(0))!.IsAtomic(request);
     }
 }

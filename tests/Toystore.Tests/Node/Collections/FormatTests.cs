@@ -110,11 +110,11 @@ public sealed class FormatTests
     [Fact]
     public void Jobs_are_decoded_as_they_were_encoded()
     {
-        var bytes = JobCodec.Encode(new JobBatch([Sample], IsToDeputy: true) { IsLastResort = true });
+        var bytes = JobCodec.Encode(new JobBatch([Sample], IsToFallback: true) { IsLastResort = true });
         var batch = JobCodec.DecodeJobs(bytes)!;
         Assert.Equal(
             (true, true, ("k", -5)),
-            (batch.IsToDeputy, batch.Jobs[0].IsTransaction, (batch.Jobs[0].Watched[0].Key.ToString(), batch.Jobs[0].Watched[0].Version))
+            (batch.IsToFallback, batch.Jobs[0].IsTransaction, (batch.Jobs[0].Watched[0].Key.ToString(), batch.Jobs[0].Watched[0].Version))
         );
         Assert.True(batch.IsLastResort);
         Assert.Equal(bytes.ToArray(), JobCodec.Encode(batch).ToArray());
@@ -123,7 +123,7 @@ public sealed class FormatTests
     [Fact]
     public void Damaged_jobs_are_refused_or_are_jobs_that_can_run()
     {
-        var whole = JobCodec.Encode(new JobBatch([Sample], IsToDeputy: false)).ToArray();
+        var whole = JobCodec.Encode(new JobBatch([Sample], IsToFallback: false)).ToArray();
         Assert.All(Enumerable.Range(0, whole.Length), length => Assert.Null(JobCodec.DecodeJobs(whole.AsMemory(0, length))));
         Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Byte)
             .Sample(

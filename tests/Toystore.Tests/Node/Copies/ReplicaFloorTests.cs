@@ -182,9 +182,29 @@ public sealed class ReplicaFloorTests
             var record = Container.Absent(default).Put(new Sibling(dot, default, kind: kind), default);
             await (await world.Replica.MergeAsync(key, record, Durability.Fsync, completes: false)).Stored;
             await world.Floors.RaiseAsync([(Slot.Of(key), dot.Time)]);
-            world.Replica.CollectionChanged = _ => told++;
+            world.Replica.Applied += (in change) => told += change.Origin == ChangeOrigin.Purged ? 1 : 0;
             Assert.Equal(StoreWrite.Done, await world.Replica.PurgeAsync(key, isOrphan: static _ => true));
             Assert.Equal(expected, told);
+        });
+
+    [Fact]
+    public void Each_write_is_reported_with_its_dot_its_kind_and_its_origin() =>
+        Run(async world =>
+        {
+            var (key, applied) = ((Key)"reported", new List<(Dot, ValueKind, ChangeOrigin)>());
+            world.Replica.Applied += (in change) => applied.Add((change.Dot, change.Kind, change.Origin));
+            var arrived = Written(A, 5);
+            await (await world.Replica.MergeAsync(key, arrived, Durability.Fsync, completes: false)).Stored;
+            var delete = new ClientWrite(null, arrived.Context, Coverage.Seen, null, default);
+            var deleted = await world.Replica.ApplyWriteAsync(key, delete, Durability.Fsync, new WritePermit());
+            await deleted.Stored;
+            Assert.Equal(
+                [
+                    (arrived.LastWrite!.Dot, ValueKind.Bytes, ChangeOrigin.Arrived),
+                    (deleted.Newest, ValueKind.Tombstone, ChangeOrigin.Minted),
+                ],
+                applied
+            );
         });
 
     [Fact]

@@ -125,6 +125,30 @@ public sealed class LongWorkTests
         );
 
     [Fact]
+    public void Short_writes_into_large_strings_take_turns() =>
+        TestCluster.Run(
+            new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest, Seams = static seams => seams with { LargeWritesMax = 1 } },
+            async cluster =>
+            {
+                const int Bytes = 1 << 20;
+                var (store, keys) = (cluster.Nodes[0].Store, (string[])["a", "b", "c"]);
+                foreach (var key in keys)
+                {
+                    await cluster.PutAsync(0, key, new string('x', Bytes));
+                    await cluster.AskAsync(0, $"strlen {key}");
+                }
+
+                store.HoldWrites();
+                store.Asked.Clear();
+                var appends = keys.Select(key => cluster.AskAsync(0, $"append {key} y")).ToList();
+                await cluster.PassAsync(100);
+                Assert.Single(store.Asked, static asked => asked.Batch.Bytes > Bytes);
+                store.ReleaseWrites();
+                Assert.Equal(Enumerable.Repeat($"{Bytes + 1}", 3), await Task.WhenAll(appends));
+            }
+        );
+
+    [Fact]
     public void The_waiting_reads_of_a_client_that_has_left_do_not_run_and_its_writes_do() =>
         Run(async cluster =>
         {

@@ -6,9 +6,12 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Jobs;
 
 /// <content>Blocking commands, at the leader of their slot.</content>
-internal sealed partial class JobRunner
+internal sealed partial class Leader
 {
     private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // the next poll finds a new leader, or a write that went elsewhere
+
+    /// <summary>Ends the long polls for a key, because it has changed.</summary>
+    public void Wake(Key key) => _waiters.Wake(key);
 
     // Answers a long poll (BlockedClients): holds the reply back while the key has the version that the asking node knows. A poll takes
     // nothing, so an element is never popped for a client that has left.
@@ -23,7 +26,6 @@ internal sealed partial class JobRunner
             {
                 var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2));
                 await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, _coordination.Time), _coordination.Wheel);
-                await Task.Yield(); // so that no pop begins inside the round that has woken the poll
             }
             else if (replies.Count > 0)
             {

@@ -15,7 +15,7 @@ namespace Toystore.Node.Jobs;
 /// This node as the leader of slots, or as their fallback. Everything that depends on what it reads runs here, in rounds
 /// (<see cref="Round"/>): Redis jobs, conditional writes and updates. Safe to call from any thread.
 /// </summary>
-internal sealed partial class JobRunner : ILeader
+internal sealed partial class Leader : ILeader
 {
     private static readonly TimeSpan UntilReadable = TimeSpan.FromMilliseconds(1);
 
@@ -27,9 +27,9 @@ internal sealed partial class JobRunner : ILeader
     private readonly WorkQueues _queues;
     private readonly Func<Slot, CommandWork> _newWork;
 
-    public JobRunner(LeaderParts parts)
+    public Leader(LeaderParts parts)
     {
-        (_coordination, _coordinator, _parts) = (parts.Coordination, parts.Coordinator, parts with { Wake = _waiters.Wake });
+        (_coordination, _coordinator, _parts) = (parts.Coordination, parts.Coordinator, parts);
         _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
         _queues = new WorkQueues(work => Round.Run(_coordination, _coordinator, work));
         _newWork = slot => new CommandWork(_parts, slot);

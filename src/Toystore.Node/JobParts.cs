@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
@@ -8,10 +9,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
-/// <summary>The parts that run commands on collections, transactions and scripts, wired together.</summary>
-internal sealed class CollectionParts
+/// <summary>The parts that run jobs and store collections, wired together.</summary>
+internal sealed class JobParts
 {
-    public CollectionParts(NodeBasis basis, CopyParts copies, RequestParts requests, Publisher publisher)
+    public JobParts(NodeBasis basis, CopyParts copies, RequestParts requests, Publisher publisher)
     {
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
         Cache = new CollectionCache(seams.CollectionCacheBytes);
@@ -25,9 +26,13 @@ internal sealed class CollectionParts
             Tidier,
             copies.Floors,
             new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryShares.OfProcess.Collections),
-            new LongWork(seams.RunAside, seams.ThreadsAside, basis.Wheel)
+            new LongWork(seams.RunAside, new Turnstile(seams.ThreadsAside, basis.Wheel))
         )
         {
+            LargeWrites = new Turnstile(
+                seams.LargeWritesMax ?? (int)Math.Max(1, MemoryShares.OfProcess.Jobs / basis.Limits.ValueBytesMax),
+                basis.Wheel
+            ),
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
             Publish = message =>
@@ -35,10 +40,9 @@ internal sealed class CollectionParts
                     .PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text)
                     .AsTask(),
         };
-        requests.Router.Leader = Runner = new JobRunner(leader);
-        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Runner));
-        (Action<Key> ofElement, Action<Key> ofHead) = (Cache.NoteArrival, Tidier.Note);
-        copies.Replica.CollectionChanged = key => (ElementKeys.Has(key.Span) ? ofElement : ofHead)(key);
+        requests.Router.Leader = Leader = new Leader(leader);
+        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader));
+        copies.Replica.Applied += Follow;
     }
 
     /// <summary>The collections in this node's memory.</summary>
@@ -49,9 +53,26 @@ internal sealed class CollectionParts
 
     public CollectionTidier Tidier { get; }
 
-    /// <summary>Runs the jobs that are sent to this node.</summary>
-    public JobRunner Runner { get; }
+    /// <summary>This node as the leader of slots.</summary>
+    public Leader Leader { get; }
 
     /// <summary>Runs the commands of this node's clients.</summary>
     public CommandRouter Commands { get; }
+
+    private void Follow(in AppliedChange change)
+    {
+        if (change.HadHead || change.HasHead)
+        {
+            Leader.Wake(change.Key);
+            if (!change.HasHead || change.HasSiblings)
+            {
+                Tidier.Note(change.Key);
+            }
+        }
+        else if (change.Origin is not (ChangeOrigin.Round or ChangeOrigin.Swept))
+        {
+            // The tombstone of an element counts too: memory may have that element although this node's disk has refused it.
+            Cache.NoteArrival(change.Key);
+        }
+    }
 }

@@ -1,0 +1,56 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+
+namespace Toystore.Node.Copies;
+
+/// <summary>Takes a change of one of this node's copies. The bytes of its key are valid only during the call.</summary>
+internal delegate void AppliedHandler(in AppliedChange change);
+
+/// <summary>A change of one of this node's copies (<see cref="Replica.Applied"/>).</summary>
+/// <param name="Key">The key of the record.</param>
+/// <param name="Dot">The dot of its last write; <c>default</c> if it has no version any more.</param>
+/// <param name="Kind">The kind of that write; a tombstone if there is none.</param>
+/// <param name="Origin">The source of the change.</param>
+internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, ChangeOrigin Origin)
+{
+    /// <summary>True if the record had the head of a collection before.</summary>
+    public bool HadHead { get; init; }
+
+    /// <summary>True if the record has the head of a collection now.</summary>
+    public bool HasHead { get; init; }
+
+    /// <summary>True if the record has several versions now.</summary>
+    public bool HasSiblings { get; init; }
+
+    /// <summary>Describes the change from one container to another. <paramref name="self"/>: the actor under which this node mints.</summary>
+    public static AppliedChange Of(Key key, Container before, Container after, ActorId self)
+    {
+        var last = after.LastWrite;
+        var origin = last?.Dot.Actor == self && !before.Context.Covers(last.Dot) ? ChangeOrigin.Minted : ChangeOrigin.Arrived;
+        return new AppliedChange(key, last?.Dot ?? default, last?.Kind ?? ValueKind.Tombstone, origin)
+        {
+            HadHead = before.Has(ValueKind.Collection),
+            HasHead = after.Has(ValueKind.Collection),
+            HasSiblings = after.Siblings.Length > 1,
+        };
+    }
+}
+
+/// <summary>The sources of changes of a copy.</summary>
+internal enum ChangeOrigin : byte
+{
+    /// <summary>A write that got its dot here.</summary>
+    Minted,
+
+    /// <summary>A write of an element by a round of this node, whose collection in memory has it already.</summary>
+    Round,
+
+    /// <summary>A container from another node, from a hint or from a repair.</summary>
+    Arrived,
+
+    /// <summary>A sweep, which removes only what no read shows.</summary>
+    Swept,
+
+    /// <summary>A sweep that has removed a value of an element.</summary>
+    Purged,
+}

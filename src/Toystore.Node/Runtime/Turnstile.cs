@@ -1,0 +1,54 @@
+namespace Toystore.Node.Runtime;
+
+/// <summary>
+/// Lets a few callers in at a time, in the order in which they came. The callers bound their number. Safe to call from any thread.
+/// </summary>
+/// <param name="insideMax">The number of callers that may be inside.</param>
+/// <param name="wheel">The timers.</param>
+internal sealed class Turnstile(int insideMax, TimerWheel wheel)
+{
+    private readonly Lock _lock = new(); // guards both fields below
+    private readonly Queue<TaskCompletionSource> _waiting = [];
+    private int _inside;
+
+    /// <summary>Waits for a place until a deadline, if there is one. If it returns true, the caller has to <see cref="Leave"/>.</summary>
+    public async ValueTask<bool> TryEnterAsync(Deadline? deadline)
+    {
+        TaskCompletionSource admitted;
+        lock (_lock)
+        {
+            if (_inside < insideMax)
+            {
+                _inside++;
+                return true;
+            }
+
+            _waiting.Enqueue(admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        }
+
+        if (deadline is { } latest && !await Alarm.EndsBeforeAsync(admitted.Task, latest, wheel) && admitted.TrySetResult())
+        {
+            return false;
+        }
+
+        await admitted.Task;
+        return true;
+    }
+
+    /// <summary>Gives a place to the next caller. One that has given up has completed its own task, and is passed over.</summary>
+    public void Leave()
+    {
+        lock (_lock)
+        {
+            while (_waiting.TryDequeue(out var next))
+            {
+                if (next.TrySetResult())
+                {
+                    return;
+                }
+            }
+
+            _inside--;
+        }
+    }
+}
