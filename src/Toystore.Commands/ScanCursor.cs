@@ -1,5 +1,4 @@
 using System.Globalization;
-using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 

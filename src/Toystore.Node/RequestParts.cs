@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node;

@@ -2,7 +2,6 @@ using Toystore.Node.Access;
 using Toystore.Node.Backup;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
-using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Storage;
 

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
-using Toystore.Node.Runtime;
 using Toystore.Server.Console;
 using Toystore.Server.Http;
 using Toystore.Settings;

@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Server;
 

@@ -9,7 +9,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
-using Toystore.Node.Runtime;
 using Toystore.Server.Access;
 using Toystore.Server.Console;
 using Toystore.Server.Http;

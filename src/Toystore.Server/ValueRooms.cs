@@ -1,5 +1,3 @@
-using Toystore.Node.Runtime;
-
 namespace Toystore.Server;
 
 /// <summary>

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Changes;

@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Copies;
 

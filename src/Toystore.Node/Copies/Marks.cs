@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Toystore.Node.Runtime;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Jobs;
 
 namespace Toystore.Server.Resp;
 
@@ -88,7 +89,7 @@ internal sealed partial class PlainRequests
 
     // Writes only the keys of an MSET of which nothing is stored: another one may have been read and overwritten since. After a failure it
     // writes none, since the time of the request may be up.
-    private static async Task<Reply> WriteRestAsync(List<Entry> pairs, IKeys keys)
+    private static async Task<Reply> WriteRestAsync(List<Entry> pairs, SessionKeys keys)
     {
         var failure = pairs
             .Select(static pair => pair.Outcome)

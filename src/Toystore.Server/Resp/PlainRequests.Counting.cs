@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 
 namespace Toystore.Server.Resp;
@@ -11,7 +12,7 @@ internal sealed partial class PlainRequests
     public bool Counts(Command command) =>
         ReferenceEquals(command, _exists) || ReferenceEquals(command, _del) || ReferenceEquals(command, _unlink);
 
-    private static async Task<Reply> CountAsync(List<Entry> reads, IKeys keys)
+    private static async Task<Reply> CountAsync(List<Entry> reads, SessionKeys keys)
     {
         reads.RemoveAll(static read => !read.HasValue);
         if (reads is not [{ Command.Writes: true }, ..])

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Toystore.Commands;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;
 

@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;
 

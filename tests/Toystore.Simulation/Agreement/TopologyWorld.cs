@@ -5,7 +5,6 @@ using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
-using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;

@@ -1,7 +1,6 @@
 using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Commands;
 

@@ -8,7 +8,6 @@ using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

@@ -3,7 +3,6 @@ using Toystore.Core.Agreement;
 using Toystore.Core.Healing;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

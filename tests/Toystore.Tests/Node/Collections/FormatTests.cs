@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Collections;
 

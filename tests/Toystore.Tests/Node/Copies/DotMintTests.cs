@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
-using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
 using Toystore.Tests.Node.Worlds;
 
