@@ -107,7 +107,9 @@ internal static partial class RedisLoads
         var hasFailed = benchmark.ExitCode != 0 || text.Contains("Error from server", StringComparison.Ordinal);
         return !hasFailed && Rate().Match(text) is { Success: true } match
             ? double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)
-            : throw new InvalidOperationException($"The run on port {port} has failed, and has no rate. redis-benchmark said: {text}");
+            : throw new InvalidOperationException(
+                $"The run on port {port} has failed, and has no rate. redis-benchmark said: {text[(text.LastIndexOf('\r') + 1)..]}"
+            );
     }
 
     // As in a web application: all callers of the process share one connection.

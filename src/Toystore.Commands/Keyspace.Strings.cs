@@ -68,7 +68,7 @@ internal sealed partial class Keyspace : IKeys
         var content = this[key].Content;
         var (after, result, _) = expire.ApplyTo(
             content.Type > KeyType.String ? new Value(default, null, content.ExpiresAt) : content.String,
-            now
+            Now
         );
         HasTurnedAtomic |= (content.Type == KeyType.String || this[key].IsUnread) && this[key].Changes == 0;
         if (result!.IsChanged)
@@ -140,7 +140,7 @@ internal sealed partial class Keyspace : IKeys
             return (null, Errors.WrongType);
         }
 
-        var (value, result, problem) = update.ApplyTo(String(key), now);
+        var (value, result, problem) = update.ApplyTo(String(key), Now);
         if (result is null)
         {
             return (null, Errors.Of(new WriteOutcome.NotDone(problem, ""), update));

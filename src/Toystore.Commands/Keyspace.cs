@@ -24,7 +24,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     private NodeRandom? _draws;
 
     /// <summary>The moment at which all commands run.</summary>
-    public DateTimeOffset Now => now;
+    public DateTimeOffset Now { get; set; } = now;
 
     /// <summary>The source of chance.</summary>
     public NodeRandom Random => random;
@@ -33,7 +33,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
 
     /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
-    public (long Timestamp, TimeProvider Time)? Until { get; init; }
+    public (long Timestamp, TimeProvider Time)? Until { get; set; }
 
     /// <summary>The rights that hold for the commands that scripts call; null if these may do everything.</summary>
     public Permit? Permit { get; set; }
@@ -82,6 +82,14 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             key.Found.Collection?.OpenAs = null;
             key.Content.Collection?.OpenAs = null;
         }
+    }
+
+    /// <summary>Forgets all keys and changes after <see cref="End"/>, so that the keyspace can be used again.</summary>
+    public void Clear()
+    {
+        _open.Clear();
+        _journal.Clear();
+        (_refusals, Permit, ReplacedBytes, AddedBytes, _firstCommandAt, _steps) = (null, null, 0, 0, null, 0);
     }
 
     /// <summary>Prepares for a run of a job.</summary>
@@ -325,7 +333,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         Note(open, new Change.OfKey(open, open.Content));
         ReplacedBytes += BytesOf(open.Content);
         AddedBytes += Math.Max(0, BytesOf(content) - BytesOf(open.Content));
-        open.Content = content.ExpiresAt <= now ? default : content;
+        open.Content = content.ExpiresAt <= Now ? default : content;
     }
 
     private void Note(OpenKey key, Change change)

@@ -32,7 +32,7 @@ internal sealed partial class CommandWork
         "A write that ran together with this command could not be stored; this one has changed nothing."
     );
 
-    private List<(JobRequest Request, int Index, bool HasChanged)>? _uncommitted; // the replies that rest on a change
+    private readonly List<(JobRequest Request, int Index, bool HasChanged)> _uncommitted = []; // the replies that rest on a change
     private List<OrderNeededException>? _unsorted;
     private CommitPlan? _plan;
     private IEnumerator<PlannedWrite>? _leftovers;
@@ -51,7 +51,7 @@ internal sealed partial class CommandWork
         }
 
         _plan!.Revert(_keys, mayBeStored: outcome is WriteOutcome.Unknown);
-        foreach (var (request, index, hasChanged) in Enumerable.Reverse(_uncommitted!))
+        foreach (var (request, index, hasChanged) in Enumerable.Reverse(_uncommitted))
         {
             if (outcome is null)
             {
@@ -70,11 +70,6 @@ internal sealed partial class CommandWork
         if (_writesLarge)
         {
             parts.LargeWrites.Leave();
-        }
-
-        if (_keys is null)
-        {
-            return;
         }
 
         _keys.End();

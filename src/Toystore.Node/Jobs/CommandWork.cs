@@ -14,11 +14,12 @@ namespace Toystore.Node.Jobs;
 /// The Redis jobs of one slot in a round. They run one after the other in memory, and what they have changed is stored together. So any
 /// number of them cost one quorum read for each key, and one quorum write.
 /// </summary>
-internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundWork(slot)
+internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default)
 {
     private const int RequestsMax = 256;
     private const int ChangedBytesMax = 32 << 20; // later jobs wait for the next round
     private const int RepliesBytesMax = 4 << 20; // the later jobs of that request do, too
+    private const int ReusedSizeMax = 32; // entries of its lists, beyond which the work is not kept for another round
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
     private static readonly Reply TooManyKeys = new Reply.Error(
@@ -40,11 +41,11 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         "The node that runs the script does not know its user yet, or not any more; nothing was done."
     );
 
+    private readonly Keyspace _keys = new(default, parts.Coordination.Random, parts.Limits);
     private JobRequest? _first;
     private JobRequest? _last;
     private int _requests;
     private ClusterSnapshot _cluster = null!;
-    private Keyspace _keys = null!;
     private Deadline _deadline;
     private bool _isAtomic;
     private bool _writesLarge; // true while it has a place among the large writes
@@ -83,7 +84,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         }
 
         (_cluster, _deadline) = (round.Cluster, new Deadline(deadline));
-        _keys = new Keyspace(round.Now, parts.Coordination.Random, parts.Limits) { Until = (deadline, Time) };
+        (_keys.Now, _keys.Until) = (round.Now, (deadline, Time));
         BeginNamedKeys(round.Reads);
     }
 
@@ -136,6 +137,23 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
                 request.Fail(problem);
             }
         }
+
+        if (problem is null && _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity <= ReusedSizeMax)
+        {
+            Clear();
+            Queues!.Reuse(this);
+        }
+    }
+
+    // Its lists and tables are a third of what a job would allocate otherwise.
+    private void Clear()
+    {
+        _keys.Clear();
+        _uncommitted.Clear();
+        (_first, _last, _requests, Span, _isAtomic, _writesLarge, _needsRoom) = (null, null, 0, null, false, false, null);
+        (_unopened, _certainty, _transient, _openedBytes, _hasLoaded, _scouting) = (null, Certainty.Strict, null, 0, false, null);
+        (_unsorted, _plan, _leftovers, _set, _stored, _begunKeys) = (null, null, null, null, 0, null);
+        _begun.Clear();
     }
 
     // Adds the reply of a job that has run. Returns false, with the job undone, if it has to wait for the next round.
@@ -174,7 +192,7 @@ internal sealed partial class CommandWork(LeaderParts parts, Slot slot) : RoundW
         _isAtomic |= hasChanged && (job.IsAtomic || _keys.HasTurnedAtomic);
         if (_keys.Journal.Count > 0)
         {
-            (_uncommitted ??= new(1)).Add((request, request.Replies.Count, hasChanged));
+            _uncommitted.Add((request, request.Replies.Count, hasChanged));
             _keys.JoinLast(kept: 0);
         }
 

@@ -129,6 +129,7 @@ internal static class JobCodec
         reply switch
         {
             Reply.Bulk(var bytes) => 6 + bytes.Length,
+            Reply.Integer or Reply.Null => 9,
             Reply.Simple(var text) => 6 + (3L * text.Length),
             Reply.Error(var text) => 6 + (3L * text.Length),
             Reply.Verbatim(var text) => 6 + (3L * text.Length),

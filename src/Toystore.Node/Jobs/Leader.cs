@@ -25,14 +25,12 @@ internal sealed partial class Leader : ILeader
     private readonly KeyWaiters _waiters = new();
     private readonly OpenShares _shares;
     private readonly WorkQueues _queues;
-    private readonly Func<Slot, CommandWork> _newWork;
 
     public Leader(LeaderParts parts)
     {
         (_coordination, _coordinator, _parts) = (parts.Coordination, parts.Coordinator, parts);
         _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
-        _queues = new WorkQueues(work => Round.Run(_coordination, _coordinator, work));
-        _newWork = slot => new CommandWork(_parts, slot);
+        _queues = new WorkQueues(work => Round.Run(_coordination, _coordinator, work), () => new CommandWork(parts));
     }
 
     /// <summary>Returns the length of the leader's queues.</summary>
@@ -127,7 +125,7 @@ internal sealed partial class Leader : ILeader
     {
         // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in.
         var waiting = new JobRequest(request.Batch, request.Since, request.Deadline);
-        _queues.Add(slot, waiting, _newWork);
+        _queues.Add(slot, waiting);
         return waiting.Result;
     }
 

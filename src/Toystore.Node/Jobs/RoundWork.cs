@@ -13,7 +13,7 @@ namespace Toystore.Node.Jobs;
 internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
 {
     /// <summary>The slot of its keys.</summary>
-    public Slot Slot => slot;
+    public Slot Slot { get; set; } = slot;
 
     /// <summary>The span of a sampled request that it serves; null if there is none.</summary>
     public Activity? Span { get; protected set; }
@@ -67,7 +67,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     private void End(Exception? problem)
     {
         Close(hasFailed: problem is not null);
-        Queues!.Release(slot);
+        Queues!.Release(Slot);
         Answer(problem);
     }
 }

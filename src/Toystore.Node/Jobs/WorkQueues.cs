@@ -10,7 +10,8 @@ namespace Toystore.Node.Jobs;
 /// operations need. Slots that become ready together share their round. The callers bound the amount of work. Safe to call from any thread.
 /// </summary>
 /// <param name="runRound">Runs a round. Each work calls <see cref="Release"/> when it ends.</param>
-internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
+/// <param name="newWork">Creates work for jobs.</param>
+internal sealed class WorkQueues(Action<List<RoundWork>> runRound, Func<CommandWork> newWork)
 {
     private const int SlotsOfRoundMax = 256;
     private const int RecordsOfSlotMax = 64;
@@ -19,6 +20,7 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
     private readonly Lock _lock = new(); // guards the fields below, and all queues
     private readonly Dictionary<Slot, SlotLine> _busy = [];
     private readonly Stack<SlotLine> _spares = [];
+    private readonly Stack<CommandWork> _spareWork = [];
     private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
 
     /// <summary>The amount of work that waits or runs.</summary>
@@ -33,8 +35,8 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
         }
     }
 
-    /// <summary>Adds jobs to the last work of their slot, or else to new work from <paramref name="create"/>.</summary>
-    public void Add(Slot slot, JobRequest request, Func<Slot, CommandWork> create)
+    /// <summary>Adds jobs to the last work of their slot, or else to new work.</summary>
+    public void Add(Slot slot, JobRequest request)
     {
         NextRound? begun;
         lock (_lock)
@@ -42,7 +44,9 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
             var line = LineOf(slot, out begun);
             if (line.Waiting is not [.., CommandWork last] || !last.TryAdd(request))
             {
-                line.Waiting.Add(last = create(slot));
+                last = _spareWork.TryPop(out var spare) ? spare : newWork();
+                last.Slot = slot;
+                line.Waiting.Add(last);
                 last.TryAdd(request);
             }
         }
@@ -87,6 +91,18 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
         Begin(begun);
     }
 
+    /// <summary>Keeps work that has ended and was cleared, for other jobs.</summary>
+    public void Reuse(CommandWork work)
+    {
+        lock (_lock)
+        {
+            if (_spareWork.Count < SparesMax)
+            {
+                _spareWork.Push(work);
+            }
+        }
+    }
+
     // Takes the jobs at the head of a queue, or its first operations on different records. A conditional write is the only write of its
     // key in a round: two would become one record, and the retry of the first would not find its request id.
     private static void Take(SlotLine line, List<RoundWork> round)
@@ -117,7 +133,7 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
     // Requires the lock. Returns the round if it is a new one.
     private NextRound? Join(SlotLine line)
     {
-        var context = SocketLoop.IsInRound ? Thread.CurrentThread : SynchronizationContext.Current ?? (object)TaskScheduler.Current;
+        var context = SocketLoop.IsAtWork ? Thread.CurrentThread : SynchronizationContext.Current ?? (object)TaskScheduler.Current;
         foreach (var round in _forming)
         {
             if (round.Context == context && round.Lines.Count < SlotsOfRoundMax)
@@ -131,6 +147,7 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
         return _forming[^1];
     }
 
+    // The slots of all requests that have arrived together join a new round before it runs.
     private void Begin(NextRound? round)
     {
         if (round is not null)
@@ -141,10 +158,9 @@ internal sealed class WorkQueues(Action<List<RoundWork>> runRound)
 
     private async Unawaited BeginAsync(NextRound round)
     {
-        // The slots of all requests that have arrived together join meanwhile.
-        if (SocketLoop.IsInRound)
+        if (SocketLoop.IsAtWork)
         {
-            await SocketLoop.EndOfRound;
+            await SocketLoop.Last;
         }
         else
         {

@@ -22,10 +22,14 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
     private const int EventsMax = 64;
     private const int StepsMax = 1024; // between two looks at the sockets
+    private const int ActionsOfRoundMax = 128; // the objects of more jobs would not stay in the processor's cache until they run
     private const int ThreadsMax = 16;
 
     [ThreadStatic]
     private static Queue<Action>? _afterRound; // null unless the thread is taking steps
+
+    [ThreadStatic]
+    private static Queue<Action>? _ending; // null unless the thread runs the actions after a round
 
     [ThreadStatic]
     private static Queue<Action>? _afterNextRound; // null unless the thread goes on serving its loop
@@ -60,6 +64,12 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         _afterRound?.Enqueue(action);
         return _afterRound is not null;
     }
+
+    /// <summary>True while the current thread is in a round or is ending one, so that <see cref="Last"/> may be awaited.</summary>
+    public static bool IsAtWork => (_afterRound ?? _ending) is not null;
+
+    /// <summary>The end of the current thread's round, after the actions that it has been given so far, even if it is running these.</summary>
+    public static RoundEnd Last => new(always: true);
 
     /// <summary>
     /// Has the current thread run an action after its next round, which begins within a millisecond. Returns false if it has none.
@@ -196,7 +206,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
             using var writes = GatheredWrites.Begin();
             _afterRound = afterRound;
-            for (; left > 0 && _steps.TryDequeue(out var step); left--)
+            for (; left > 0 && afterRound.Count < ActionsOfRoundMax && _steps.TryDequeue(out var step); left--)
             {
                 SetSynchronizationContext(step.Context);
                 step.Callback(step.State);
@@ -205,26 +215,28 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             }
 
             SetSynchronizationContext(this);
-            _afterRound = null;
+            (_afterRound, _ending) = (null, afterRound);
             while (afterRound.TryDequeue(out var action))
             {
                 action();
+                ExecutionContext.Restore(clean);
                 Interlocked.Add(ref _progress, 2);
             }
 
+            _ending = null;
             SetSynchronizationContext(null);
         } while (left > 0 && !_steps.IsEmpty);
     }
 
-    /// <summary>The awaiter of <see cref="EndOfRound"/>.</summary>
+    /// <summary>The awaiter of <see cref="EndOfRound"/> and <see cref="Last"/>.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "The compiler asks an instance.")]
-    internal readonly struct RoundEnd : INotifyCompletion
+    internal readonly struct RoundEnd(bool always) : INotifyCompletion
     {
-        public bool IsCompleted => !IsInRound;
+        public bool IsCompleted => !always && !IsInRound;
 
         public RoundEnd GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => _afterRound!.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => (_afterRound ?? _ending)!.Enqueue(continuation);
 
         public void GetResult() { }
     }
