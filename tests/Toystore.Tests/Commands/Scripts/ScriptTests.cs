@@ -3,7 +3,6 @@ using Toystore.Commands;
 using Toystore.Commands.Scripts;
 using Toystore.Commands.Scripts.Lua;
 using Toystore.Core;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Commands.Scripts;
 
