@@ -9,7 +9,8 @@ public static class ToystoreClientExtensions
     /// <summary>Registers a cluster as <see cref="IToystore"/> and <see cref="IClusterView"/>, accessed over HTTP.</summary>
     /// <example>
     /// <code>
-    /// builder.Services.AddToystoreClient(new ToystoreHttpOptions { Nodes = [new Uri("http://10.0.0.1:8101"), new Uri("http://10.0.0.2:8101")] });
+    /// builder.Services.AddToystoreClient(new ToystoreHttpOptions { Nodes = [new Uri("http://10.0.0.1:8101"), new
+    /// Uri("http://10.0.0.2:8101")] });
     /// </code>
     /// </example>
     public static IServiceCollection AddToystoreClient(this IServiceCollection services, ToystoreHttpOptions options)

@@ -38,7 +38,9 @@ internal sealed class Collection(KeyType type)
     /// <summary>The elements in the order of a scan, which has nothing to do with their content.</summary>
     public ElementOrder ByCursor => OrderOf(Element.ByCursor);
 
-    /// <summary>The key under which commands use the collection; null if none do. Its keyspace is told of changes, and may refuse them.</summary>
+    /// <summary>
+    /// The key under which commands use the collection; null if none do. Its keyspace is told of changes, and may refuse them.
+    /// </summary>
     public OpenKey? OpenAs { get; set; }
 
     /// <summary>Returns the element with a name; null if there is none.</summary>

@@ -47,7 +47,9 @@ internal sealed partial class Keyspace
     }
 
     /// <summary>Counts the work of sorting a collection, before it is done.</summary>
-    /// <exception cref="OrderNeededException">The collection is large and stored, and the job has a deadline that sorting might miss.</exception>
+    /// <exception cref="OrderNeededException">
+    /// The collection is large and stored, and the job has a deadline that sorting might miss.
+    /// </exception>
     public void BeforeSorting(OpenKey key, Collection collection, IComparer<Element> order)
     {
         if (collection.Count > SortedAtOnceMax && Until is not null && collection == key.Found.Collection && !key.IsForeign)

@@ -74,7 +74,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
     public long OpenBytesMax { get; init; } = 2 * MemoryShares.OfProcess.Collections;
 
-    /// <summary>Runs a long computation on a thread that serves no sockets. By default it runs at once, for nodes that share a thread.</summary>
+    /// <summary>
+    /// Runs a long computation on a thread that serves no sockets. By default it runs at once, for nodes that share a thread.
+    /// </summary>
     public Func<Action, Task> RunAside { get; init; } =
         static action =>
         {
@@ -82,7 +84,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
             return Task.CompletedTask;
         };
 
-    /// <summary>The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryShares.Jobs"/> holds.</summary>
+    /// <summary>
+    /// The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryShares.Jobs"/> holds.
+    /// </summary>
     public int? LargeWritesMax { get; init; }
 
     /// <summary>The number of long computations that run at a time.</summary>

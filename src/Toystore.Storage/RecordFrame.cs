@@ -9,7 +9,8 @@ namespace Toystore.Storage;
 /// another key, and a store that returned the wrong bytes.
 /// <code>
 /// u8 kind and version | u8 flags | u64 checksum, little endian | payload
-/// checksum = XXH3-64(payload, seed = XXH3-64(key, seed = XXH3-64(area | target, of hints | slot, seed = kind and version | flags &lt;&lt; 8)))
+/// checksum = XXH3-64(payload, seed = XXH3-64(key, seed = XXH3-64(area | target, of hints | slot, seed = kind and version | flags &lt;&lt;
+/// 8)))
 /// </code>
 /// </summary>
 internal static class RecordFrame

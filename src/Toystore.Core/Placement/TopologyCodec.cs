@@ -25,14 +25,12 @@ namespace Toystore.Core.Placement;
 ///   v 8 1       how much later than the one before, id, exit (+ 128 if owners name it still)
 /// 2           conflict policies, ascending by prefix, each:
 ///   2 … 1       length of the prefix, prefix, policy
-/// runs …      owners: how many each slot has; then all of them, as positions in the list of nodes: members, and former members that are named, ascending by id; one byte each if that list has at most 256, otherwise two
-/// runs …      gaining owners, in the same way: none of slots that do not move
-/// runs        the stages of those that do
-/// runs …      goals, in the same way: none of slots that have no other than they have or move to
-/// v, v …      all different numbers in the two lines below: how many, and each as the distance from the one before
-/// runs        since of each slot, as positions in that list
-/// runs        begun of each owner, and of each gaining owner that is not one, slot after slot, likewise
-/// …           users and roles (<see cref="AccessSection"/>): only in version 4
+/// runs …      owners: how many each slot has; then all of them, as positions in the list of nodes: members, and former members that are
+/// named, ascending by id; one byte each if that list has at most 256, otherwise two runs …      gaining owners, in the same way: none of
+/// slots that do not move runs        the stages of those that do runs …      goals, in the same way: none of slots that have no other than
+/// they have or move to v, v …      all different numbers in the two lines below: how many, and each as the distance from the one before
+/// runs        since of each slot, as positions in that list runs        begun of each owner, and of each gaining owner that is not one,
+/// slot after slot, likewise …           users and roles (<see cref="AccessSection"/>): only in version 4
 /// </code>
 /// </summary>
 public static class TopologyCodec

@@ -51,7 +51,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 
-    /// <summary>The last work of bringing the elements up to date, or of sorting them. It may take longer than the round that began it.</summary>
+    /// <summary>
+    /// The last work of bringing the elements up to date, or of sorting them. It may take longer than the round that began it.
+    /// </summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
     /// <summary>The number of loads that have begun, and of commits that have failed. Any thread may read it.</summary>

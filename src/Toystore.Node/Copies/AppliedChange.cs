@@ -22,7 +22,9 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>True if the record has several versions now.</summary>
     public bool HasSiblings { get; init; }
 
-    /// <summary>Describes the change from one container to another. <paramref name="self"/>: the actor under which this node mints.</summary>
+    /// <summary>
+    /// Describes the change from one container to another. <paramref name="self"/>: the actor under which this node mints.
+    /// </summary>
     public static AppliedChange Of(Key key, Container before, Container after, ActorId self)
     {
         var last = after.LastWrite;

@@ -33,13 +33,15 @@ internal interface ICopyChange
 /// <summary>The versions of a key that a write replaces.</summary>
 internal enum Coverage : byte
 {
-    /// <summary>Those that its writer has seen. Any others stay beside it.</summary>
+    /// <summary>The values that its writer has seen. Any others stay beside it.</summary>
     Seen,
 
-    /// <summary>Those that its value was computed from. The write is refused if this owner holds any other.</summary>
+    /// <summary>The values that it was computed from. The write is refused if this owner holds any other.</summary>
     Read,
 
-    /// <summary>Also all that this owner holds at the first try. Not at later ones: others may have read that try, and built on it.</summary>
+    /// <summary>
+    /// Also all that this owner holds at the first try. Not at later ones: others may have read that try, and built on it.
+    /// </summary>
     Held,
 
     /// <summary>All that this owner holds at any try, since the last write wins.</summary>

@@ -37,8 +37,8 @@ internal sealed partial class Replica(
     public event Action<Key>? FoundGarbled;
 
     /// <summary>
-    /// Raised when a write of a copy has ended, and can be read. Also if it has failed: the disk may have it all the same. Runs on the thread
-    /// that has ended the write, and must be quick.
+    /// Raised when a write of a copy has ended, and can be read. Also if it has failed: the disk may have it all the same. Runs on the
+    /// thread that has ended the write, and must be quick.
     /// </summary>
     public event AppliedHandler? Applied;
 

@@ -70,7 +70,9 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     }
 
     /// <inheritdoc/>
-    /// <remarks>The work has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.</remarks>
+    /// <remarks>
+    /// The work has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
+    /// </remarks>
     public override void Open(RoundStart round)
     {
         var (since, deadline) = (round.Cluster.Topology.SinceOf(Slot), long.MaxValue);

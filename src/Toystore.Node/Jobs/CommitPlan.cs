@@ -39,7 +39,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>
     public List<(Key Key, CachedCollection? Cached)> Changed { get; } = new(1);
 
-    /// <summary>Plans the writes of a keyspace. The collections in memory count as stored from now on, until <see cref="Revert"/>.</summary>
+    /// <summary>
+    /// Plans the writes of a keyspace. The collections in memory count as stored from now on, until <see cref="Revert"/>.
+    /// </summary>
     public void Add(Keyspace keys)
     {
         for (var index = 0; index < keys.Journal.Count; index++)

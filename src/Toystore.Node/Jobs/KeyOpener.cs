@@ -235,7 +235,9 @@ internal enum Certainty
     /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
     Sloppy,
 
-    /// <summary>As a strict quorum of other owners has it, which has no room for what this node holds: not enough for an atomic operation.</summary>
+    /// <summary>
+    /// As a strict quorum of other owners has it, which has no room for what this node holds: not enough for an atomic operation.
+    /// </summary>
     BehindOwn,
 
     /// <summary>With every write that a strict quorum has taken: enough for an atomic operation.</summary>

@@ -13,7 +13,7 @@ internal sealed class KeyWaiters
     /// <summary>Begins to wait. The caller has to <see cref="Leave"/> in the end.</summary>
     public TaskCompletionSource Enter(Key key)
     {
-        var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var waiter = new TaskCompletionSource();
         lock (_lock)
         {
             (_waiting.GetValueOrDefault(key) ?? (_waiting[key] = [])).Add(waiter);
@@ -34,7 +34,7 @@ internal sealed class KeyWaiters
         }
     }
 
-    /// <summary>Wakes the polls of a key. They continue later, since the caller is in the middle of a write.</summary>
+    /// <summary>Wakes the polls of a key. They resume on this thread, in the middle of a write, and must yield at once.</summary>
     public void Wake(Key key)
     {
         List<TaskCompletionSource>? waiters;

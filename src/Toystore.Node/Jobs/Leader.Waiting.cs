@@ -26,6 +26,7 @@ internal sealed partial class Leader
             {
                 var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2));
                 await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, _coordination.Time), _coordination.Wheel);
+                await Task.Yield(); // out of the write that has woken it
             }
             else if (replies.Count > 0)
             {

@@ -27,6 +27,8 @@ internal sealed record LeaderParts(
     /// <summary>The action that publishes a message of a script.</summary>
     public required Action<Change.Message> Publish { get; init; }
 
-    /// <summary>The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.</summary>
+    /// <summary>
+    /// The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.
+    /// </summary>
     public required Turnstile LargeWrites { get; init; }
 }

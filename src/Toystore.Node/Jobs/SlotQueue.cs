@@ -7,8 +7,8 @@ namespace Toystore.Node.Jobs;
 
 /// <summary>
 /// The jobs that this node has to send to the leader of one slot, one batch at a time. A job that the leader cannot run yet, because its
-/// collection is being loaded, is <em>held</em> and sent again later. So are the later jobs of its client, which keeps their order, and those
-/// for its keys. All others pass it. Not thread-safe.
+/// collection is being loaded, is <em>held</em> and sent again later. So are the later jobs of its client, which keeps their order, and
+/// those for its keys. All others pass it. Not thread-safe.
 /// </summary>
 internal sealed class SlotQueue
 {

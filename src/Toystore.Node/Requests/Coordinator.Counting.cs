@@ -16,7 +16,9 @@ internal sealed partial class Coordinator
             ? await parts.Replica.ReadAsync(key, CancellationToken.None)
             : new HeldContainer(await parts.HintStore.ReadAsync(key, CancellationToken.None), Unknowing: true);
 
-    /// <summary>Returns a write that replaces a record, in the form that keeps the record's shares for as long as they may come again.</summary>
+    /// <summary>
+    /// Returns a write that replaces a record, in the form that keeps the record's shares for as long as they may come again.
+    /// </summary>
     public ClientWrite KeepingShares(ClientWrite write, Container current, DateTimeOffset now) =>
         MergingCounter.Replacing(current, write.Value, parts.Replica.Clock, UnixTime.From(now)) is { } counter
             ? write with

@@ -66,9 +66,9 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     }
 
     /// <summary>
-    /// Writes a key without a condition, or deletes it if there is no value. Returns null if the slot has changed and nothing was stored: this node then has
-    /// the newer topology, under which another node may have to coordinate the write. If something was stored already, the write goes on to
-    /// the key's current owners.
+    /// Writes a key without a condition, or deletes it if there is no value. Returns null if the slot has changed and nothing was stored:
+    /// this node then has the newer topology, under which another node may have to coordinate the write. If something was stored already,
+    /// the write goes on to the key's current owners.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteOutcome?> CoordinateWriteAsync(

@@ -106,13 +106,13 @@ internal enum Standing : byte
     /// <summary>Nothing is known against it.</summary>
     Up,
 
-    /// <summary>It has not answered lately.</summary>
+    /// <summary>The member has not answered lately.</summary>
     Silent,
 
-    /// <summary>It has not taken the operation, but may take those of other nodes.</summary>
+    /// <summary>The member has not taken the operation, but may take those of other nodes.</summary>
     Declining,
 
-    /// <summary>It refuses connections, was declared dead, or has stopped running operations.</summary>
+    /// <summary>The member refuses connections, was declared dead, or has stopped running operations.</summary>
     Down,
 
     /// <summary>Its disk takes no writes.</summary>

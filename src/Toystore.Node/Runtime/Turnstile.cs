@@ -23,7 +23,7 @@ internal sealed class Turnstile(int insideMax, TimerWheel wheel)
                 return true;
             }
 
-            _waiting.Enqueue(admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            _waiting.Enqueue(admitted = new TaskCompletionSource());
         }
 
         if (deadline is { } latest && !await Alarm.EndsBeforeAsync(admitted.Task, latest, wheel) && admitted.TrySetResult())
@@ -32,23 +32,24 @@ internal sealed class Turnstile(int insideMax, TimerWheel wheel)
         }
 
         await admitted.Task;
+        await Task.Yield(); // out of the Leave that has let it in
         return true;
     }
 
     /// <summary>Gives a place to the next caller. One that has given up has completed its own task, and is passed over.</summary>
     public void Leave()
     {
-        lock (_lock)
+        TaskCompletionSource? next;
+        do
         {
-            while (_waiting.TryDequeue(out var next))
+            lock (_lock)
             {
-                if (next.TrySetResult())
+                if (!_waiting.TryDequeue(out next))
                 {
+                    _inside--;
                     return;
                 }
             }
-
-            _inside--;
-        }
+        } while (!next.TrySetResult());
     }
 }

@@ -68,7 +68,9 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     /// <summary>True while the current thread is in a round or is ending one, so that <see cref="Last"/> may be awaited.</summary>
     public static bool IsAtWork => (_afterRound ?? _ending) is not null;
 
-    /// <summary>The end of the current thread's round, after the actions that it has been given so far, even if it is running these.</summary>
+    /// <summary>
+    /// The end of the current thread's round, after the actions that it has been given so far, even if it is running these.
+    /// </summary>
     public static RoundEnd Last => new(always: true);
 
     /// <summary>

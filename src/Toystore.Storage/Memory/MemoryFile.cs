@@ -8,8 +8,9 @@ namespace Toystore.Storage.Memory;
 
 /// <summary>
 /// The file <c>MEMORY</c>, a checkpoint of a store in memory.
-/// <code>8 bytes "TOYMEM1\n", where 1 is the level (<see cref="IStore.Level"/>), then per record: u32 length of the rest | u64 XXH3-64 of the rest | u8 area | u16 slot | u16 key length | u64 target, of hints | key | value; then u32 0xFFFFFFFF and u64 the number of records</code>
-/// Numbers are little-endian.
+/// <code>8 bytes "TOYMEM1\n", where 1 is the level (<see cref="IStore.Level"/>), then per record: u32 length of the rest | u64 XXH3-64 of
+/// the rest | u8 area | u16 slot | u16 key length | u64 target, of hints | key | value; then u32 0xFFFFFFFF and u64 the number of
+/// records</code> Numbers are little-endian.
 /// </summary>
 internal static class MemoryFile
 {

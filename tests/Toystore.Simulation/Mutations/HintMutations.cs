@@ -44,8 +44,8 @@ internal static class HintMutations
             "An owner that has not answered lately counts as one that cannot be reached: another member is counted in its place.",
             new Edit(
                 Gathering,
-                "        var reply = await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&",
-                "        var reply = IsPlanted && _parts.Peers.Health(node).State == Toystore.Node.Peers.PeerState.Suspect\n            ? new PeerReply.Unreachable(\"it is slow\")\n            : await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&"
+                "        var reply = refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&",
+                "        var reply = IsPlanted && _parts.Peers.Health(node).State == Toystore.Node.Peers.PeerState.Suspect\n            ? new PeerReply.Unreachable(\"it is slow\")\n            : refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&"
             )
         ),
         new(

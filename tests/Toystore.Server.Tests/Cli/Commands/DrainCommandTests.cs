@@ -10,11 +10,12 @@ public sealed class DrainCommandTests
     [Fact]
     public async Task It_waits_until_nobody_asks_any_more()
     {
-        var asked = new List<string>();
+        var (asked, lastChange) = (new List<string>(), 0L);
         await using var node = await NodeAsync(
             (context, self) =>
             {
                 asked.Add(context);
+                lastChange = asked.Count <= 4 ? TimeProvider.System.GetTimestamp() : lastChange;
                 return Report(underway: asked.Count < 3 ? 1 : 0, requests: Math.Min(asked.Count, 4));
             }
         );
@@ -22,7 +23,8 @@ public sealed class DrainCommandTests
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("drain", "n2", "--node", node.HostAndPort));
         Assert.Equal("POST", asked[0]);
         Assert.All(asked.Skip(1), method => Assert.Equal("GET", method));
-        Assert.InRange(asked.Count, 6, 12); // the last change came with the fourth answer, and a second has to pass after it
+        Assert.InRange(asked.Count, 5, 12);
+        Assert.True(TimeProvider.System.GetElapsedTime(lastChange) >= TimeSpan.FromSeconds(1));
         Assert.Contains("n2 has no clients any more: stop it now", terminal.Output, StringComparison.Ordinal);
     }
 

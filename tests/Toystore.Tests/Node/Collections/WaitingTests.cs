@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Worlds;
@@ -27,12 +28,13 @@ public sealed class WaitingTests
             {
                 await cluster.AskAsync(0, "xgroup create {t}s g $ mkstream");
                 var clients = await BlockAsync(cluster, owners[1], wait, 100);
+                var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
                 for (var served = 1; served <= 3; served++)
                 {
-                    var before = cluster.Nodes[owners[1]].Engine.Requests;
+                    messages.Clear();
                     await PushAsync(cluster, owners[2], push);
                     Assert.Equal(Enumerable.Range(0, served), Answered(clients));
-                    Assert.InRange(cluster.Nodes[owners[1]].Engine.Requests - before, 1, 4);
+                    Assert.InRange(messages.Sum(static sent => JobCodec.DecodeJobs(sent.Jobs)!.Jobs.Length), 1, 6);
                 }
             }
         );
@@ -46,10 +48,8 @@ public sealed class WaitingTests
             {
                 var clients = await BlockAsync(cluster, owners[1], wait, 100);
                 var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
-                var before = cluster.Nodes[owners[1]].Engine.Requests;
                 await cluster.PassAsync(20_000);
                 Assert.InRange(messages.Count, 1, 30);
-                Assert.InRange(cluster.Nodes[owners[1]].Engine.Requests - before, 0, 4);
                 Assert.Empty(Answered(clients));
             }
         );

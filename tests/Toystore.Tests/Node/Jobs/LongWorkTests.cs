@@ -7,7 +7,9 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Jobs;
 
-/// <summary>Work that grows with a script or a collection: it runs aside, outlasts deadlines and failures, and holds up only its own key.</summary>
+/// <summary>
+/// Work that grows with a script or a collection: it runs aside, outlasts deadlines and failures, and holds up only its own key.
+/// </summary>
 public sealed class LongWorkTests
 {
     private const int Large = 11_000;

@@ -5,7 +5,9 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Five members, N = 3. A row has a letter for each member, in the order of the slot's preference list: three owners, two stand-ins.</summary>
+/// <summary>
+/// Five members, N = 3. A row has a letter for each member, in the order of the slot's preference list: three owners, two stand-ins.
+/// </summary>
 public sealed class LeadershipTests
 {
     private static readonly Dictionary<char, Standing> Standings = new()

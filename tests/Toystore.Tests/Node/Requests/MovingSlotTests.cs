@@ -183,7 +183,7 @@ public sealed class MovingSlotTests
                 var link = cluster.Link(first, other);
                 link.Rule = request =>
                 {
-                    if (request is PeerRequest.Store)
+                    if (request is PeerRequest.Store or PeerRequest.StorePlain)
                     {
                         link.Hold();
                     }
@@ -229,7 +229,7 @@ public sealed class MovingSlotTests
             {
                 cluster.Link(first, node).Rule = request =>
                 {
-                    if (request is PeerRequest.Store && !isOver)
+                    if (request is PeerRequest.Store or PeerRequest.StorePlain && !isOver)
                     {
                         isOver = true;
                         cluster.Follow(newer, Enumerable.Range(0, 5).Where(node => node != first));
@@ -329,7 +329,7 @@ public sealed class MovingSlotTests
                 cluster.FollowAll(Begun(cluster));
                 cluster.Fabric.Sent.Clear();
                 Assert.Equal("-", await cluster.ReadAsync(stays, key));
-                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
+                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store or PeerRequest.StorePlain);
             }
         );
 
