@@ -4,8 +4,8 @@ namespace Toystore.Node.Collections;
 
 /// <summary>
 /// The collections that this node has in memory. Beyond the bound, those are evicted that were used longest ago. The last one stays
-/// whatever its size, and so does one that is being loaded. While loads alone exceed the bound, only the earliest of them goes on. Safe to
-/// call from any thread.
+/// whatever its size, and so does one that is being loaded or awaits its first use. While loads alone exceed the bound, only the earliest
+/// of them goes on. Safe to call from any thread.
 /// </summary>
 /// <param name="bytesMax">The bound of the memory.</param>
 internal sealed class CollectionCache(long bytesMax)
@@ -59,7 +59,7 @@ internal sealed class CollectionCache(long bytesMax)
             for (var oldest = _byUse.First!; _bytes > bytesMax && oldest != used; )
             {
                 (var evicted, oldest) = (oldest.Value.Cached, oldest.Next!);
-                if (evicted.Loading.IsCompleted)
+                if (evicted.Loading.IsCompleted && !IsGrowing(evicted))
                 {
                     Forget(evicted.Key);
                 }
@@ -78,12 +78,21 @@ internal sealed class CollectionCache(long bytesMax)
         }
     }
 
-    /// <summary>Notes that the load of a collection has ended, so that others need not wait for it.</summary>
+    /// <summary>True if later loads may have to wait for <see cref="NoteLoaded"/> of a collection.</summary>
+    public bool IsGrowing(CachedCollection cached)
+    {
+        lock (_lock)
+        {
+            return _growing.Count > 0 && IndexOf(cached) >= 0;
+        }
+    }
+
+    /// <summary>Notes that a loaded collection has been used, so that it may be evicted and others need not wait for it.</summary>
     public void NoteLoaded(CachedCollection cached)
     {
         lock (_lock)
         {
-            if (_growing.FindIndex(load => load.Cached == cached) is >= 0 and var index)
+            if (IndexOf(cached) is >= 0 and var index)
             {
                 _growing[index].Ended.SetResult();
                 _growing.RemoveAt(index);
@@ -115,7 +124,7 @@ internal sealed class CollectionCache(long bytesMax)
         NoteUse(cached);
         lock (_lock)
         {
-            if (!_growing.Exists(load => load.Cached == cached))
+            if (IndexOf(cached) < 0)
             {
                 _growing.Add((cached, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
             }
@@ -123,6 +132,8 @@ internal sealed class CollectionCache(long bytesMax)
             return _bytes > bytesMax && _growing[0].Cached != cached ? _growing[0].Ended.Task : null;
         }
     }
+
+    private int IndexOf(CachedCollection cached) => _growing.FindIndex(load => load.Cached == cached);
 
     private void Forget(Key key)
     {

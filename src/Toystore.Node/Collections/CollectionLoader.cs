@@ -6,6 +6,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Collections;
 
@@ -17,6 +18,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 {
     private const int ReadsAtOnce = 128;
     private const int TimeoutsForPage = 10;
+    private static readonly TimeSpan UntilUsed = TimeSpan.FromSeconds(1);
 
     private Deadline Soon => Deadline.After(parts.Limits.Timeout, parts.Time);
 
@@ -69,8 +71,19 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
         finally
         {
-            cache.NoteLoaded(cached);
+            if (cache.IsGrowing(cached))
+            {
+                _ = AwaitUseAsync(cached);
+            }
         }
+    }
+
+    // The job that needs a large collection is sent again within moments. The next load would evict the collection before that, and with
+    // enough of them no job would ever run.
+    private async Unawaited AwaitUseAsync(CachedCollection cached)
+    {
+        await Task.Delay(UntilUsed, parts.Time);
+        cache.NoteLoaded(cached);
     }
 
     private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)

@@ -174,6 +174,11 @@ internal sealed class KeyOpener(
         }
 
         cache.NoteUse(cached);
+        if (cache.IsGrowing(cached))
+        {
+            cache.NoteLoaded(cached);
+        }
+
         return true;
     }
 
