@@ -73,17 +73,20 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         {
             if (cache.IsGrowing(cached))
             {
-                _ = AwaitUseAsync(cached);
+                _ = AwaitUseAsync(new WeakReference<CachedCollection>(cached));
             }
         }
     }
 
     // The job that needs a large collection is sent again within moments. The next load would evict the collection before that, and with
-    // enough of them no job would ever run.
-    private async Unawaited AwaitUseAsync(CachedCollection cached)
+    // enough of them no job would ever run. The wait must not keep a collection in memory that was used and evicted meanwhile.
+    private async Unawaited AwaitUseAsync(WeakReference<CachedCollection> loaded)
     {
         await Task.Delay(UntilUsed, parts.Time);
-        cache.NoteLoaded(cached);
+        if (loaded.TryGetTarget(out var cached))
+        {
+            cache.NoteLoaded(cached);
+        }
     }
 
     private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)
