@@ -41,8 +41,11 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on the commands of Redis 8 run, and fields of a hash may expire.</summary>
     public const int OfRedis8 = 6;
 
+    /// <summary>The level from which on users may be limited to some databases.</summary>
+    public const int OfDatabaseRights = 7;
+
     /// <summary>The newest level that this release knows.</summary>
-    public const int Newest = 6;
+    public const int Newest = 7;
 
     /// <summary>The level of a cluster that was never raised, as all clusters of older releases.</summary>
     public static readonly ClusterLevel Unraised = new(First, 0);
@@ -67,6 +70,7 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfBallots =>
                 "Atomic operations stay atomic when nodes fail or the network is partitioned. Transactions and scripts can use keys of any slots. "
                     + "Redis clients get sixteen databases, fields that expire, and the commands of Redis 8.4.",
+            OfDatabaseRights => "Users can be limited to some databases.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }

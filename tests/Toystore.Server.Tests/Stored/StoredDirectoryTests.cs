@@ -22,12 +22,14 @@ namespace Toystore.Tests.Stored;
 /// </summary>
 public sealed class StoredDirectoryTests : IDisposable
 {
+    private const int NewestReleased = 6;
+
     private static readonly JsonSerializerOptions Web = new(JsonSerializerDefaults.Web);
     private static readonly string Folder = Path.Combine(Sources.Root, "tests", "Stored");
 
     private readonly string _copy = Directory.CreateTempSubdirectory("stored-").FullName;
 
-    public static TheoryData<int> Levels => [.. Enumerable.Range(ClusterLevel.First, ClusterLevel.Newest)];
+    public static TheoryData<int> Levels => [.. Enumerable.Range(ClusterLevel.First, NewestReleased)];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 11; // 1 and 2 are released: they do not change any more
+    public const ushort VersionMax = 12; // versions up to 11 are released, and must not change
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -72,6 +72,9 @@ internal static class FrameFormat
     /// <summary>The first version that has ballots and votes (<see cref="ClusterLevel.OfBallots"/>).</summary>
     public const ushort VersionOfBallots = 11;
 
+    /// <summary>The first version of the releases that support <see cref="ClusterLevel.OfDatabaseRights"/>.</summary>
+    public const ushort VersionOfDatabaseRights = 12;
+
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
     /// </summary>
@@ -100,6 +103,7 @@ internal static class FrameFormat
     public static ushort VersionMinOf(int level) =>
         level switch
         {
+            >= ClusterLevel.OfDatabaseRights => VersionOfDatabaseRights,
             >= ClusterLevel.OfBallots => VersionOfBallots,
             >= ClusterLevel.OfAccess => VersionOfAccess,
             >= ClusterLevel.OfCollections => VersionOfCollections,
