@@ -32,6 +32,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
     public bool RefusesStale { get; init; }
 
+    /// <summary>The footprint for the leader to fill; null if nobody asks which keys the job uses.</summary>
+    public Footprint? Footprint { get; init; }
+
     /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
     public ClientState? Client { get; set; }
 

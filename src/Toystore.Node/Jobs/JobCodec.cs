@@ -23,6 +23,7 @@ internal static class JobCodec
     private const int OfTransaction = 1;
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int HasDatabases = 4; // from ClusterLevel.OfDatabases on
+    private const int WantsFootprint = 8; // from FrameFormat.VersionOfFootprints on
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -168,7 +169,8 @@ internal static class JobCodec
             hasDatabases |= job.Commands[index].Database != 0;
         }
 
-        to.U8((byte)((job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0)));
+        var flags = (job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
+        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint)));
         if (job.User is { } user)
         {
             to.Ascii(user);
@@ -207,7 +209,7 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from)
     {
-        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases);
+        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint);
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var (isTransaction, isStrict, commands) = ((flags & OfTransaction) != 0, from.Bool(), new WordList[from.Count(bytesEach: 2)]);
         from.Require(isTransaction || commands.Length == 1);
@@ -243,6 +245,7 @@ internal static class JobCodec
             User = user,
             Watched = watched,
             Foreign = foreign,
+            Footprint = (flags & WantsFootprint) != 0 ? new Footprint() : null,
         };
     }
 

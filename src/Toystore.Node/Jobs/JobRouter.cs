@@ -196,12 +196,14 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     )
     {
         var node = choice.Node!.Value;
+        batch = PrepareFootprints(batch, node);
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
         var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
         var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp);
         switch (reply)
         {
-            case PeerReply.Ran(var bytes) when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Length:
+            case PeerReply.Ran(var bytes)
+                when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
                 return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
                     ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
                     : new Attempt(new JobResult(replies));
@@ -224,6 +226,18 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
                     ? new Attempt(new JobResult(await RepliesOfLostAsync(batch, problem)))
                     : new Attempt(Standing.Declining, ErrorCause.Unavailable, problem);
         }
+    }
+
+    // Clears the footprints of earlier attempts. A node of an earlier release is asked for none, so they stay unknown.
+    private JobBatch PrepareFootprints(JobBatch batch, NodeId node)
+    {
+        Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
+        return Footprint.AreWanted(batch.Jobs) && parts.Peers.Health(node).Version < FrameFormat.VersionOfFootprints
+            ? batch with
+            {
+                Jobs = Array.ConvertAll(batch.Jobs, static job => job with { Footprint = null }),
+            }
+            : batch;
     }
 
     // The answer of one node. Without a result nothing was done, and the next node may be asked.

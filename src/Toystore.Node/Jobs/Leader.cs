@@ -75,7 +75,7 @@ internal sealed partial class Leader : ILeader
 
         if (batch.Receipt?.IsTooOld(_coordination.Time.GetUtcNow()) == true)
         {
-            return new PeerReply.Ran(JobCodec.Encode([batch.Receipt.TooOld]));
+            return new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, [batch.Receipt.TooOld])));
         }
 
         batch = request.AcceptsStale || role != LeaderRole.Owner ? batch with { AcceptsStale = request.AcceptsStale, Role = role } : batch;
@@ -94,7 +94,9 @@ internal sealed partial class Leader : ILeader
             }
 
             var (replies, redirect) = await RunAsync(request.Slot, batch, since, deadline);
-            return redirect is null ? new PeerReply.Ran(JobCodec.Encode(replies)) : new PeerReply.Redirected(redirect);
+            return redirect is null
+                ? new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, replies)))
+                : new PeerReply.Redirected(redirect);
         }
         finally
         {

@@ -1,0 +1,134 @@
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Watching;
+
+/// <content>
+/// Waits for the notices of writes that have ended. An owner marks a key before it acknowledges the write, so the next poll that begins
+/// brings the notice. Any number of callers share these polls.
+/// </content>
+internal sealed partial class Feed
+{
+    private readonly List<CatchUpWait> _catchUps = [];
+    private readonly HashSet<FeedStream> _lagging = []; // too slow for a catch-up, and not waited for until they are drained
+
+    /// <summary>
+    /// Completes when the feed has the notices of all writes that were acknowledged before this call. Takes up to two round trips, and at
+    /// most a quarter of the timeout.
+    /// </summary>
+    public Task<CatchUp> CatchUpAsync()
+    {
+        CatchUpWait wait;
+        lock (Lock)
+        {
+            if (_catchUps is [.., { Polled.Count: 0 } last])
+            {
+                return last.Ended.Task;
+            }
+
+            var open = _members.Values.Select(static member => member.Stream).OfType<FeedStream>().ToHashSet();
+            open.RemoveWhere(static stream => stream.Version == 0);
+            _lagging.IntersectWith(open);
+            var result =
+                _lagging.Count > 0 ? CatchUp.Lagging
+                : open.Count < _members.Count ? CatchUp.WithoutSomeMembers
+                : CatchUp.Complete;
+            open.ExceptWith(_lagging);
+            if (open.Count == 0 || IsStopped)
+            {
+                return Task.FromResult(CatchUp.Lagging);
+            }
+
+            wait = new CatchUpWait(open) { Result = result };
+            _catchUps.Add(wait);
+        }
+
+        Interrupt();
+        _ = GiveUpInTimeAsync(wait);
+        return wait.Ended.Task;
+    }
+
+    private async Task GiveUpInTimeAsync(CatchUpWait wait)
+    {
+        await Alarm.EndsBeforeAsync(wait.Ended.Task, Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
+        lock (Lock)
+        {
+            if (_catchUps.Remove(wait))
+            {
+                _lagging.UnionWith(wait.Left);
+                wait.Ended.SetResult(CatchUp.Lagging);
+            }
+        }
+    }
+
+    // Sends a poll, and has it answered at once if a catch-up waits for it.
+    private ValueTask<WatchReply?> PollAsync(FeedStream stream, WatchRequest.Poll poll)
+    {
+        var isAwaited = false;
+        lock (Lock)
+        {
+            foreach (var wait in _catchUps)
+            {
+                wait.Polled.Add(stream);
+                isAwaited |= wait.Left.Contains(stream);
+            }
+
+            stream.IsWoken |= isAwaited;
+        }
+
+        if (isAwaited)
+        {
+            _ = CallAsync(stream.Owner, new WatchRequest.Wake(stream.Id, Closes: false)).AsTask();
+        }
+
+        return CallAsync(stream.Owner, poll);
+    }
+
+    // Notes that a poll has left no notice at its owner, or that its stream has broken. Requires the lock.
+    private void NoteDrained(FeedStream stream, bool isBroken)
+    {
+        _lagging.Remove(stream);
+        foreach (var wait in _catchUps)
+        {
+            if (isBroken && wait.Result == CatchUp.Complete)
+            {
+                wait.Result = CatchUp.WithoutSomeMembers;
+            }
+
+            if (isBroken || wait.Polled.Contains(stream))
+            {
+                wait.Left.Remove(stream);
+            }
+
+            if (wait.Left.Count == 0)
+            {
+                wait.Ended.SetResult(wait.Result);
+            }
+        }
+
+        _catchUps.RemoveAll(static wait => wait.Left.Count == 0);
+    }
+
+    private sealed class CatchUpWait(HashSet<FeedStream> streams)
+    {
+        public HashSet<FeedStream> Left => streams;
+
+        public HashSet<FeedStream> Polled { get; } = []; // the streams on which a poll has begun since the wait began
+
+        public CatchUp Result { get; set; }
+
+        public TaskCompletionSource<CatchUp> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
+
+/// <summary>The results of <see cref="Feed.CatchUpAsync"/>.</summary>
+internal enum CatchUp
+{
+    /// <summary>Every member has sent its notices.</summary>
+    Complete,
+
+    /// <summary>Every open stream has brought its notices, but some members have no open stream.</summary>
+    WithoutSomeMembers,
+
+    /// <summary>An open stream has not answered in time.</summary>
+    Lagging,
+}
