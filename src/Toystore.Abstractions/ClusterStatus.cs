@@ -34,6 +34,10 @@ public sealed record ClusterStatus(
 
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
+
+    /// <summary>Problems of the configuration, each with its remedy; null if there are none. They do not affect <see cref="Healthy"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>
@@ -200,6 +204,18 @@ public sealed record NodeStatus(
     /// <summary>True while the node asks its clients to go elsewhere (<see cref="INodeDrain"/>).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsDraining { get; init; }
+
+    /// <summary>True while the node cannot write (<see cref="INodeHealth.WriteProblem"/>).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CannotWrite { get; init; }
+
+    /// <summary>The address of the node's Redis Sentinel; null if it has none, or does not report it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Sentinel { get; init; }
+
+    /// <summary>The settings on which all members must agree, by the name of their flag; null if the node does not report them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
     /// <summary>The node's report on itself as a member; null if it has no membership protocol, or has not started it yet.</summary>
     public NodeMembership? Membership { get; init; }

@@ -9,6 +9,12 @@ public interface INodeHealth
     /// <summary>The reason why the node cannot serve requests now, or should get none, in one sentence; null if all is well.</summary>
     string? Problem { get; }
 
+    /// <summary>
+    /// The reason why the node cannot write: it is not running, or reaches fewer than W members. Null if it can. Atomic operations also
+    /// need a majority of their key's owners.
+    /// </summary>
+    string? WriteProblem => Problem;
+
     /// <summary>True if the node is no longer a member of its cluster, as <see cref="Problem"/> says: it will not serve again.</summary>
     bool IsGone { get; }
 

@@ -110,6 +110,15 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>Returns true while clients are asked to go elsewhere.</summary>
     public Func<bool> IsDraining { get; init; } = static () => false;
 
+    /// <summary>Returns true while the node cannot write (<see cref="INodeHealth.WriteProblem"/>).</summary>
+    public Func<bool> CannotWrite { get; init; } = static () => false;
+
+    /// <summary>Returns the address at which clients reach this node's Sentinel; null if it has none.</summary>
+    public Func<string?> SentinelAddress { get; init; } = static () => null;
+
+    /// <summary>The clients that Sentinels have sent to this node.</summary>
+    public SentinelClients SentinelClients { get; init; } = new();
+
     /// <summary>Called when the running node learns that it has left the cluster, or was removed.</summary>
     public Action? Departed { get; init; }
 

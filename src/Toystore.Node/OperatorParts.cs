@@ -17,12 +17,14 @@ internal sealed class OperatorParts
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
     private readonly MembershipLoop? _membership;
+    private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
 
     public OperatorParts(NodeBasis basis, CopyParts copies, HealingParts healing, JobParts jobs, MembershipLoop? membership, IPeers peers)
     {
         (_basis, _copies, _healing, _membership) = (basis, copies, healing, membership);
         var (seams, cluster) = (basis.Seams, basis.Cluster);
+        _settings = basis.Options.SharedValues();
         _started = seams.Time.GetTimestamp();
         Samples = seams.Events is null
             ? null
@@ -92,6 +94,9 @@ internal sealed class OperatorParts
         {
             Level = ClusterLevel.Newest,
             IsDraining = seams.IsDraining(),
+            CannotWrite = seams.CannotWrite(),
+            Sentinel = seams.SentinelAddress(),
+            Settings = _settings,
             PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),
             Hints = !hints.IsLoaded

@@ -71,6 +71,12 @@ internal sealed partial class PeerService(
             return new ValueTask<PeerReply>(scripts.Answer(sources));
         }
 
+        if (call.Request is PeerRequest.SentinelClient(var client, var master))
+        {
+            basis.Seams.SentinelClients.Add(client, master);
+            return new ValueTask<PeerReply>(PeerReply.Here.Instance);
+        }
+
         if (call.Request is PeerRequest.Probe)
         {
             return new ValueTask<PeerReply>(PeerReply.Here.Instance);

@@ -284,6 +284,9 @@ public sealed partial class ToystoreNode
                 Listeners = Listeners,
                 Scripts = Scripts,
                 IsDraining = () => IsDraining,
+                CannotWrite = () => WriteProblem is not null,
+                SentinelAddress = SentinelAddress,
+                SentinelClients = SentinelClients,
                 Departed = () => Departed?.Invoke(),
                 Access = Access,
                 Loss = loss,
@@ -351,8 +354,9 @@ public sealed partial class ToystoreNode
         try
         {
             await node.Up;
-            if (node.Engine?.Snapshot is { } snapshot)
+            if (node.Engine is { Snapshot: var snapshot } engine)
             {
+                _quorum = new QuorumMonitor(engine.Current, engine.Peers, _time);
                 var peer = hasPort
                     ? $"{snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint}"
                     : "no port (others can join once it has a Peer address)";
@@ -390,6 +394,7 @@ public sealed partial class ToystoreNode
             _standstill?.Dispose();
             await Backup.StopAsync();
             await node.DisposeAsync();
+            _quorum?.Dispose();
             await Access.Audit.StopAsync();
             _meter?.Dispose();
             _isDraining = false;

@@ -342,6 +342,11 @@ public enum RedisMode
 
     /// <summary>A single server with sixteen databases. Redis Cluster clients that ask for <c>CLUSTER SLOTS</c> are served too.</summary>
     Standalone,
+
+    /// <summary>A single server that says nothing of clusters, for clients that would otherwise detect one.</summary>
+#pragma warning disable CA1720 // the word of --redis-mode, not the type
+    Single,
+#pragma warning restore CA1720
 }
 
 /// <summary>The response to a store that does not open because its files are damaged.</summary>

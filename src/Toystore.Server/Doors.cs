@@ -88,6 +88,7 @@ internal static class Doors
             server.ListenForRedis(redis, options, AroundRedis);
             if (node.SentinelPort is { } port)
             {
+                server.ApplicationServices.GetRequiredService<ToystoreNode>().SentinelPortOffset = port - redis.Port;
                 server.ListenForRedis(new Endpoint(redis.Host, port), options with { SentinelName = node.SentinelName }, AroundRedis);
             }
         }

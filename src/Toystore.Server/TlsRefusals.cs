@@ -20,7 +20,7 @@ internal static class TlsRefusals
         app.Use(static next =>
             context =>
                 context.Features.Get<TlsRefusal>() is not { } refusal
-                || Target.Of(context).Path is "/health/live" or "/health/startup" or "/health/ready"
+                || Target.Of(context).Path is "/health/live" or "/health/startup" or "/health/ready" or "/health/writable"
                     ? next(context)
                     : RefuseAsync(context, refusal)
         );

@@ -18,6 +18,8 @@ internal sealed class ScriptedCluster
 
     public string? Problem { get; set; }
 
+    public string? WriteProblem { get; set; }
+
     public bool IsGone { get; set; }
 
     /// <summary>What the member says of itself.</summary>

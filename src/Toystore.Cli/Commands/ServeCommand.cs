@@ -60,6 +60,7 @@ internal static class ServeCommand
             if (await ClusterToJoin.FindAsync(sources, nodes => shared.ClientOptions(parsed, nodes), cancellationToken) is { } joined)
             {
                 sources.Insert(0, joined);
+                sources.Add(joined.Inherited);
             }
 
             var (settings, problems) = new ServeSettingsReader(sources).Read(ClusterOf);

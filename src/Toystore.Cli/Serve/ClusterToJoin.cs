@@ -28,6 +28,9 @@ internal sealed class ClusterToJoin : ISettingSource
 
     private ClusterToJoin(ClusterFile cluster, NodeId id, Setting self) => (_cluster, _id, _self) = (cluster, id, self);
 
+    /// <summary>The node settings that were inherited from the cluster. They apply where no other source has a value.</summary>
+    public required ISettingSource Inherited { get; init; }
+
     /// <inheritdoc/>
     public IReadOnlyList<Setting> Find(string name) =>
         name switch
@@ -77,6 +80,12 @@ internal sealed class ClusterToJoin : ISettingSource
             report,
             TimeProvider.System.GetUtcNow()
         );
+        if (!RetiredStore.IsStore(directory))
+        {
+            using var members = new ToystoreHttpClient(clientOf(nodes) with { Timeout = PatienceAtFirst });
+            InheritedSettings.Write(directory, (await members.StatusAsync(cancellationToken)).Members, Said(SettingNames.Redis)?.Text);
+        }
+
         var http = Said(SettingNames.Http)?.Text ?? new NodeAddress(peer.Host, 8101).ToString();
         var self = string.Create(CultureInfo.InvariantCulture, $"{id},peer={peer},http={http}");
         foreach (var (name, part) in new[] { (SettingNames.Redis, "redis"), (SettingNames.Zone, "zone"), (SettingNames.Weight, "weight") })
@@ -84,7 +93,7 @@ internal sealed class ClusterToJoin : ISettingSource
             self += Said(name) is { } said ? $",{part}={said.Text}" : "";
         }
 
-        return new ClusterToJoin(cluster, id, new Setting(self, "this node"));
+        return new ClusterToJoin(cluster, id, new Setting(self, "this node")) { Inherited = InheritedSettings.Read(directory) };
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
     }

@@ -37,8 +37,8 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         OneOf(
             "redis-mode",
             "How the node presents itself to Redis clients: as a node of a Redis Cluster, or as a single server with sixteen databases. "
-                + "[default: cluster]",
-            ["cluster", "standalone"],
+                + "standalone also serves cluster clients; single says nothing of clusters. [default: cluster]",
+            ["cluster", "standalone", "single"],
             (options, choice) => options.RedisMode = (RedisMode)choice
         ),
         Number(

@@ -11,7 +11,9 @@ internal static class StatusTables
     public static IRenderable Of(ClusterStatus status)
     {
         var parts = new List<IRenderable> { new Text(status.Summary, new Style(status.Healthy ? Color.Green : Color.Yellow)) };
-        parts.AddRange(status.Members.SelectMany(Remarks).Select(remark => new Text(remark, new Style(Color.Yellow))));
+        parts.AddRange(
+            status.Members.SelectMany(Remarks).Concat(status.Warnings ?? []).Select(remark => new Text(remark, new Style(Color.Yellow)))
+        );
         if (status.Upgrade is { } upgrade)
         {
             parts.Add(new Text(upgrade.Summary));

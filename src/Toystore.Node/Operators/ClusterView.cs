@@ -68,6 +68,7 @@ internal sealed class ClusterView(
         {
             Level = snapshot.Topology.Level.Number,
             Upgrade = UpgradeOf(snapshot, answers),
+            Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };
     }
 

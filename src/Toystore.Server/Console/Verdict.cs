@@ -107,6 +107,11 @@ internal sealed record Verdict(Weight Weight, string Sentence, IReadOnlyList<Fin
             );
         }
 
+        foreach (var warning in status.Warnings ?? [])
+        {
+            findings.Add(new Finding(Weight.Warning, warning, "nodes"));
+        }
+
         foreach (var wait in moves?.WaitsFor ?? [])
         {
             findings.Add(new Finding(Weight.Warning, wait, "healing"));

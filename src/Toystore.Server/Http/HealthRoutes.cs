@@ -5,17 +5,19 @@ namespace Toystore.Server.Http;
 
 /// <summary>
 /// The routes for health checks. <c>/health/live</c>: the process answers. <c>/health/startup</c>: the node has started, or what it waits
-/// for. <c>/health/ready</c>: the node can serve requests, or why it cannot. None of them asks a disk or another node.
+/// for. <c>/health/ready</c>: the node can serve requests, or why it cannot. <c>/health/writable</c>: it is ready, and also reaches enough
+/// members to write. None of them waits for a disk or another node.
 /// </summary>
 internal sealed class HealthRoutes(INodeHealth? health)
 {
     private static readonly byte[] Live = "live\n"u8.ToArray();
     private static readonly byte[] Started = "started\n"u8.ToArray();
     private static readonly byte[] Ready = "ready\n"u8.ToArray();
+    private static readonly byte[] Writable = "writable\n"u8.ToArray();
 
     public ValueTask Handle(HttpContext context, ReadOnlySpan<char> path)
     {
-        if (path is not ("live" or "startup" or "ready"))
+        if (path is not ("live" or "startup" or "ready" or "writable"))
         {
             return Answer.Problem(context, Problem.NoSuchPath);
         }
@@ -37,12 +39,22 @@ internal sealed class HealthRoutes(INodeHealth? health)
             return Answer.Text(context, StatusCodes.Status200OK, Started);
         }
 
-        return health?.Problem is { } problem
+        var problem = health?.Problem ?? (path is "writable" ? health?.WriteProblem : null);
+        return problem is not null
             ? Answer.Text(
                 context,
-                health.IsGone ? StatusCodes.Status410Gone : StatusCodes.Status503ServiceUnavailable,
+                health!.IsGone ? StatusCodes.Status410Gone : StatusCodes.Status503ServiceUnavailable,
                 Encoding.UTF8.GetBytes(problem + "\n")
             )
-            : Answer.Text(context, StatusCodes.Status200OK, path is "startup" ? Started : Ready);
+            : Answer.Text(
+                context,
+                StatusCodes.Status200OK,
+                path switch
+                {
+                    "startup" => Started,
+                    "writable" => Writable,
+                    _ => Ready,
+                }
+            );
     }
 }

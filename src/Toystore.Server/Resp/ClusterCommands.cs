@@ -15,6 +15,8 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
         "ERR This instance has cluster support disabled: CLUSTER NODES needs the setting --redis-mode cluster"
     );
 
+    private static readonly Reply Disabled = new Reply.Error("ERR This instance has cluster support disabled");
+
     private static readonly Reply Nobody = Errors.Of(
         ErrorCause.Transient,
         "No known member accepts Redis clients. The node may still be starting, or no member has a redis address."
@@ -40,13 +42,18 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
 
     private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {
+        if (!role.ServesClusterClients)
+        {
+            return Disabled;
+        }
+
         var (verb, words) = (request.Text(1).ToUpperInvariant(), request.Count);
         switch (verb)
         {
             case "SLOTS" when words == 2:
                 return await ShowAsync(session, Slots);
             case "SHARDS" when words == 2:
-                return await ShowAsync(session, Shards);
+                return await ShowAsync(session, nodes => Shards(nodes, session.IsEncrypted));
             case "NODES" when words == 2:
                 return role.IsCluster ? await ShowAsync(session, Nodes) : OnlyInClusterMode; // clients take any answer for a cluster
             case "INFO" when words == 2:
@@ -85,8 +92,17 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
         return null;
     }
 
-    private async ValueTask<Reply> ShowAsync(RespSession session, Func<IReadOnlyList<RedisNode>, Reply> show) =>
-        RedisNodes.For(session, await cluster.RingAsync()) is { Count: > 0 } nodes ? show(nodes) : gone() ?? Nobody;
+    private async ValueTask<Reply> ShowAsync(RespSession session, Func<IReadOnlyList<RedisNode>, Reply> show)
+    {
+        var nodes = RedisNodes.For(session, await cluster.RingAsync());
+        if (nodes.Count == 0)
+        {
+            return gone() ?? Nobody;
+        }
+
+        // A node that is cut off would name only itself, and the client would forget the nodes that work.
+        return role.WriteProblem is { } problem ? new Reply.Error($"CLUSTERDOWN {problem}") : show(nodes);
+    }
 
     private static Reply.Array Slots(IReadOnlyList<RedisNode> nodes) =>
         new([
@@ -102,7 +118,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
             ]),
         ]);
 
-    private static Reply.Array Shards(IReadOnlyList<RedisNode> nodes) =>
+    private static Reply.Array Shards(IReadOnlyList<RedisNode> nodes, bool isEncrypted) =>
         new([
             new Reply.Map([
                 Reply.Of("slots"),
@@ -114,6 +130,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
                         Reply.Of(RedisNodes.HexOf(node.Id)),
                         Reply.Of("port"),
                         new Reply.Integer(node.Port),
+                        .. isEncrypted ? (Reply[])[Reply.Of("tls-port"), new Reply.Integer(node.Port)] : [],
                         Reply.Of("ip"),
                         Reply.Of(node.Host),
                         Reply.Of("endpoint"),

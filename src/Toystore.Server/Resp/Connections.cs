@@ -48,6 +48,22 @@ internal sealed class Connections(TimeProvider time)
         return session;
     }
 
+    /// <summary>Runs an action for each open connection, which may end meanwhile.</summary>
+    public void ForEach(Action<RespSession> action)
+    {
+        foreach (var (_, session) in _open)
+        {
+            try
+            {
+                action(session);
+            }
+            catch (Exception end) when (end is ObjectDisposedException or InvalidOperationException)
+            {
+                // the connection has ended
+            }
+        }
+    }
+
     /// <summary>Returns the whole seconds since a timestamp of a session.</summary>
     public long SecondsSince(long moment) => (long)time.GetElapsedTime(moment).TotalSeconds;
 

@@ -31,6 +31,9 @@ internal sealed class InfoCommand(
 
     public Command Command => new("info", -1, RunAsync);
 
+    /// <summary>The Sentinel that this port belongs to; null for a port that serves keys.</summary>
+    public SentinelCommands? Sentinel { get; init; }
+
     private NodeCounts OfNode => node?.Counters is { } counters ? new(counters.Hits, counters.Misses, counters.Expired) : default;
 
     /// <summary>Begins all counts anew, for <c>CONFIG RESETSTAT</c>.</summary>
@@ -85,8 +88,21 @@ internal sealed class InfoCommand(
         var isUsual = isAll || wanted.Count == 0 || wanted.Contains("default");
         var isSentinel = role.Mode == "sentinel";
         var counts = !isSentinel && (isUsual || wanted.Contains("keyspace")) ? await keyspace.CountAllAsync(session) : null;
+        var isMaster = role.IsMaster;
+        if (wanted.Contains("replication"))
+        {
+            session.ReportedRole = isMaster ? ReportedRole.Master : ReportedRole.Replica;
+        }
+
+        var sections = Sections(session, counts, isMaster);
+        if (Sentinel is not null)
+        {
+            var masters = isUsual || wanted.Contains("sentinel") ? await Sentinel.InfoAsync(session) : [];
+            sections = [.. sections.Where(static each => each.Name is "Server" or "Clients" or "CPU"), ("Sentinel", masters)];
+        }
+
         var text = new StringBuilder();
-        foreach (var (name, lines) in Sections(session, counts).Where(each => !isSentinel || each.Name is "Server" or "Clients" or "CPU"))
+        foreach (var (name, lines) in sections)
         {
             if (isAll || (isUsual && name != Calls) || wanted.Contains(name.ToLowerInvariant()))
             {
@@ -102,14 +118,17 @@ internal sealed class InfoCommand(
     }
 
     // Some Redis Cluster clients refuse a node that says cluster_enabled:0, and clients for a single server go by redis_mode.
-    private (string Name, IEnumerable<string> Lines)[] Sections(RespSession asking, KeyCounts? counts) =>
+    private (string Name, IEnumerable<string> Lines)[] Sections(RespSession asking, KeyCounts? counts, bool isMaster) =>
         [
             ("Server", Server(asking)),
             ("Clients", Clients()),
             ("Memory", Memory()),
             ("Persistence", ["loading:0", "aof_enabled:1"]),
             ("Stats", Stats()),
-            ("Replication", ["role:master", "connected_slaves:0"]),
+            (
+                "Replication",
+                isMaster ? ["role:master", "connected_slaves:0"] : ["role:slave", "master_link_status:down", "connected_slaves:0"]
+            ),
             ("CPU", [Line("used_cpu_sys", Environment.CpuUsage.PrivilegedTime), Line("used_cpu_user", Environment.CpuUsage.UserTime)]),
             (
                 Calls,
@@ -124,7 +143,7 @@ internal sealed class InfoCommand(
                     string.Create(CultureInfo.InvariantCulture, $"errorstat_{each.Key}:count={each.Value}")
                 )
             ),
-            ("Cluster", ["cluster_enabled:1"]),
+            ("Cluster", [Line("cluster_enabled", role.ServesClusterClients ? 1 : 0)]),
             ("Keyspace", Keyspace(counts)),
         ];
 

@@ -1,5 +1,4 @@
 using System.IO.Hashing;
-using System.Net;
 using System.Text;
 using Toystore.Core.Placement;
 
@@ -17,7 +16,6 @@ internal static class RedisNodes
     /// </summary>
     public static List<RedisNode> For(RespSession session, RingStatus ring, IReadOnlySet<string>? avoided = null)
     {
-        var client = IPEndPoint.TryParse(session.Address, out var address) ? address.Address.MapToIPv6().ToString() : "";
         var nodes = new List<RedisNode>();
         foreach (var member in ring.Members)
         {
@@ -32,7 +30,7 @@ internal static class RedisNodes
             .. nodes
                 .OrderBy(static node => node.IsSuspect)
                 .ThenBy(node => avoided?.Contains(node.Id) == true)
-                .ThenBy(node => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{client} {node.Id}"))),
+                .ThenBy(node => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{session.Host} {node.Id}"))),
         ];
     }
 

@@ -33,6 +33,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly ILogger _logger;
     private readonly DoorBatches? _batches; // null if the store is no node
     private readonly SentinelCommands? _sentinel; // null unless the door is a Sentinel's
+    private readonly ClientFailover? _failover; // null for a Sentinel, and if the store is no node
     private readonly ToystoreNode? _node;
     private Task? _scriptsFetched;
 
@@ -70,14 +71,22 @@ internal sealed class RespDoor : ConnectionHandler
         var notifications = new Notifications(listeners, () => node?.Feed);
         var messages = new MessageCommands(listeners, notifications, () => alone ?? node!.Publisher, gone);
         var role = new ServerRole(options, node);
-        var info = new InfoCommand(() => _commands!, _connections, keyspace, messages, role, node, time, version);
+        if (options.SentinelName is { } name)
+        {
+            _sentinel = new SentinelCommands(new SentinelSurvey(cluster, options.Self, role, node, time), options.Self, name, time);
+        }
+        else if (node is not null)
+        {
+            _failover = new ClientFailover(_connections, role, node.SentinelClients, time);
+        }
+
+        var info = new InfoCommand(() => _commands!, _connections, keyspace, messages, role, node, time, version) { Sentinel = _sentinel };
         Command[] common =
         [
             .. new ConnectionCommands(_connections, _access, role, listeners).All,
             .. messages.All,
             .. new ServerCommands(() => _commands!, _slow, info, role, notifications, time).All,
         ];
-        _sentinel = options.SentinelName is { } name ? new SentinelCommands(cluster, options.Self, name, time) : null;
         _commands = _sentinel is not null
             ? new CommandTable([.. common.Where(SentinelCommands.Shares), .. _sentinel.All]) { Advice = SentinelCommands.Advice }
             : new CommandTable([
@@ -87,7 +96,7 @@ internal sealed class RespDoor : ConnectionHandler
                 .. _owners.All,
                 .. new ScriptCommands(_owners, node?.Scripts ?? new ScriptSources(), () => node?.SharedScripts).All,
                 .. keyspace.All,
-                .. new ReplicationCommands(node).All,
+                .. new ReplicationCommands(node, cluster, options.Self, role).All,
                 _connections.Monitors.CommandFor(listeners),
                 .. new ToyCommands(store, () => _commands!).All,
                 .. new ClusterCommands(cluster, options.Self, role, keyspace, gone).All,
@@ -126,6 +135,8 @@ internal sealed class RespDoor : ConnectionHandler
             caller
         );
         session.Keys = new SessionKeys(session, _store, _owners.Find, _valueBytesMax, _time);
+        session.IsEncrypted = tls is not null;
+        _failover?.Watch();
         var left = new TaskCompletionSource();
         try
         {
@@ -189,16 +200,6 @@ internal sealed class RespDoor : ConnectionHandler
     private async Task ReviewAsync(Action<RespSession> review)
     {
         await Task.Yield();
-        foreach (var session in _connections.All)
-        {
-            try
-            {
-                review(session);
-            }
-            catch (Exception end) when (end is ObjectDisposedException or InvalidOperationException)
-            {
-                // the connection has ended meanwhile
-            }
-        }
+        _connections.ForEach(review);
     }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
@@ -83,6 +84,18 @@ internal sealed class RespSession(long id, Caller first) : ClientState
 
     /// <summary>The address from which the client connects.</summary>
     public string Address { get; init; } = "?:0";
+
+    /// <summary>The IP address of the client, in one form for both IP versions; empty if it has none.</summary>
+    public string Host => field ??= IPEndPoint.TryParse(Address, out var from) ? from.Address.MapToIPv6().ToString() : "";
+
+    /// <summary>True if the connection uses TLS.</summary>
+    public bool IsEncrypted { get; set; }
+
+    /// <summary>The role that <c>INFO replication</c> last reported to this client. Any thread may read it.</summary>
+    public ReportedRole ReportedRole { get; set; }
+
+    /// <summary>The lowest W that <c>TOY.CONSISTENCY</c> has allowed for any write of this connection.</summary>
+    public int LowestW { get; private set; } = int.MaxValue;
 
     /// <summary>The address of this node that the client connected to.</summary>
     public string LocalAddress { get; init; } = "?:0";
@@ -209,6 +222,9 @@ internal sealed class RespSession(long id, Caller first) : ClientState
 
     /// <summary>Adds to <see cref="Deletes"/>, on any thread.</summary>
     public void CountDeletes(int keys) => Interlocked.Add(ref _deletes, keys);
+
+    /// <summary>Notes that writes may be acknowledged with this many copies; null stands for the cluster's W.</summary>
+    public void NoteW(int? copies) => LowestW = Math.Min(LowestW, copies ?? int.MaxValue);
 
     /// <summary>Undoes any <c>AUTH</c>. To be called when the connection has ended.</summary>
     public void LogOut() => Caller = FirstCaller;

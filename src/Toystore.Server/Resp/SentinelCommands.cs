@@ -1,21 +1,21 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using static System.FormattableString;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The commands of a Redis Sentinel. Every node serves all keys, so there is nothing to elect: the master is a member that is up
+/// The commands of a Redis Sentinel. Every node serves all keys, so there is nothing to elect: the master is a member that can write
 /// (<see cref="RedisNodes"/>), under whatever name a client asks for.
 /// </summary>
-/// <param name="cluster">The cluster.</param>
+/// <param name="survey">The state of the members.</param>
 /// <param name="self">The id of this node.</param>
 /// <param name="name">The name that <c>SENTINEL MASTERS</c> always lists.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SentinelCommands(IClusterView cluster, string self, string name, TimeProvider time)
+internal sealed class SentinelCommands(SentinelSurvey survey, string self, string name, TimeProvider time)
 {
     /// <summary>The end of the error for any other command.</summary>
     public const string Advice = "this is the Sentinel port of a node. Ask it for the master, or connect to the node's Redis port";
@@ -24,18 +24,8 @@ internal sealed class SentinelCommands(IClusterView cluster, string self, string
     private const int NameBytesMax = 256;
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan BetweenSurveys = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SurveyWaitMax = TimeSpan.FromMilliseconds(100);
-    private static readonly byte[] Switches = "+switch-master"u8.ToArray();
-    private static readonly Reply NoMaster = new Reply.Error(
-        "ERR No such master with that name: no member that accepts Redis clients is up"
-    );
 
     private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.Ordinal) { [name] = true };
-    private readonly Lock _lock = new(); // guards the two fields below
-    private Task _survey = Task.CompletedTask;
-    private long? _surveyedAt;
-    private volatile HashSet<string> _avoided = []; // the members that drain, or did not answer
 
     public IEnumerable<Command> All =>
         [
@@ -48,8 +38,8 @@ internal sealed class SentinelCommands(IClusterView cluster, string self, string
                     ("MASTER <name>", "Return information about that node."),
                     ("MASTERS", "Return that node under each name that is known."),
                     ("MYID", "Return the id of this node."),
-                    ("REPLICAS <name>", "Return nothing: every node is a master."),
-                    ("SENTINELS <name>", "Return nothing: list several nodes in the client's settings."),
+                    ("REPLICAS <name>", "Return the other nodes that this client may use."),
+                    ("SENTINELS <name>", "Return the Sentinels of the other nodes."),
                 ],
             },
             new("role", 1, (_, _) => new(Reply.Of([Reply.Of("sentinel"), Reply.Of(Names.Select(Reply.Of))]))),
@@ -83,49 +73,102 @@ internal sealed class SentinelCommands(IClusterView cluster, string self, string
     {
         var channels = new Listeners();
         session.Subscriptions = new Subscriptions(channels, session);
-        RedisNode? last = null;
+        SentinelView.Servers? last = null;
         do
         {
-            if (
-                (last is null || session.Subscriptions.Count > 0)
-                && await NodesAsync(session) is [var master, ..]
-                && (last ??= master).Id != master.Id
-            )
+            if ((last is null || session.Subscriptions.Count > 0) && await survey.ViewAsync(session) is SentinelView.Servers now)
             {
-                foreach (var each in Names)
+                last ??= now;
+                if (last.Master.Id != now.Master.Id)
                 {
-                    var message = string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"{each} {last.Host} {last.Port} {master.Host} {master.Port}"
-                    );
-                    channels.Deliver(ChannelKind.Channel, Switches, Encoding.UTF8.GetBytes(message));
+                    await survey.ReferAsync(session, [now.Master], now.Master);
                 }
 
-                last = master;
+                foreach (var (channel, message) in Names.SelectMany(each => EventsBetween(last, now, each)))
+                {
+                    channels.Deliver(ChannelKind.Channel, Encoding.UTF8.GetBytes(channel), Encoding.UTF8.GetBytes(message));
+                }
+
+                last = now;
             }
         } while (await Task.WhenAny(left, Task.Delay(BetweenLooks, time)) != left);
     }
 
-    // It has no replicas: clients would find each key at every one of them, and some refuse a replica that says that it is a master.
-    private static Reply.Map MasterOf(RedisNode node, string named) =>
-        new([
-            .. (
-                (string[])
-                    [
-                        "name",
-                        named,
-                        "ip",
-                        node.Host,
-                        "port",
-                        TextOf(node.Port),
-                        "runid",
-                        RedisNodes.HexOf(node.Id),
-                        .. "flags master role-reported master num-slaves 0 num-other-sentinels 0 quorum 1".Split(' '),
-                    ]
-            ).Select(Reply.Of),
-        ]);
+    /// <summary>Returns the lines of <c>INFO sentinel</c>.</summary>
+    public async Task<string[]> InfoAsync(RespSession session)
+    {
+        var masters = await survey.ViewAsync(session) is SentinelView.Servers(var master, var replicas, var sentinels)
+            ? Names
+                .Select(
+                    (each, index) =>
+                        Invariant(
+                            $"master{index}:name={each},status=ok,address={master.Host}:{master.Port},slaves={replicas.Count},sentinels={sentinels.Count + 1}"
+                        )
+                )
+                .ToList()
+            : [];
+        return [Invariant($"sentinel_masters:{masters.Count}"), "sentinel_tilt:0", .. masters];
+    }
 
-    private static string TextOf(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static IEnumerable<(string Channel, string Message)> EventsBetween(
+        SentinelView.Servers last,
+        SentinelView.Servers now,
+        string named
+    )
+    {
+        var master = now.Master;
+        if (last.Master.Id != master.Id)
+        {
+            yield return ("+switch-master", Invariant($"{named} {last.Master.Host} {last.Master.Port} {master.Host} {master.Port}"));
+        }
+
+        foreach (var lost in last.Replicas.Append(last.Master).Except(now.Replicas).Where(each => each.Id != master.Id))
+        {
+            yield return ("+sdown", Describe(lost));
+        }
+
+        foreach (var added in now.Replicas.Except(last.Replicas))
+        {
+            yield return ("+slave", Describe(added));
+        }
+
+        string Describe(RedisNode replica) =>
+            Invariant($"slave {replica.Host}:{replica.Port} {replica.Host} {replica.Port} @ {named} {master.Host} {master.Port}");
+    }
+
+    private static Reply.Map MasterOf(SentinelView.Servers view, string named) =>
+        Entry(
+            view.Master,
+            named,
+            $"flags master role-reported master num-slaves {view.Replicas.Count} num-other-sentinels {view.Sentinels.Count} quorum 1"
+        );
+
+    private static Reply.Map ReplicaOf(RedisNode replica, RedisNode master) =>
+        Entry(
+            replica,
+            Invariant($"{replica.Host}:{replica.Port}"),
+            $"flags slave role-reported slave master-link-status ok master-host {master.Host} master-port {master.Port} slave-priority 100"
+        );
+
+    private static Reply.Map SentinelOf(RedisNode sentinel) =>
+        Entry(sentinel, RedisNodes.HexOf(sentinel.Id), $"flags {(sentinel.IsSuspect ? "s_down,sentinel" : "sentinel")}");
+
+    // The fields are names and values, separated by spaces.
+    private static Reply.Map Entry(RedisNode node, string named, FormattableString fields)
+    {
+        var text = Invariant($"ip {node.Host} port {node.Port} runid {RedisNodes.HexOf(node.Id)} {Invariant(fields)}");
+        return new([Reply.Of("name"), Reply.Of(named), .. text.Split(' ').Select(Reply.Of)]);
+    }
+
+    // Each of these replies makes a client try its next Sentinel.
+    private static Reply Refuse(string verb, string reason) =>
+        verb switch
+        {
+            "MASTERS" => Reply.Array.Empty,
+            "GET-MASTER-ADDR-BY-NAME" => Reply.NullArray.Instance,
+            "CKQUORUM" => new Reply.Error($"NOQUORUM {reason}"),
+            _ => new Reply.Error($"ERR No such master with that name. {reason}"),
+        };
 
     private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {
@@ -149,40 +192,38 @@ internal sealed class SentinelCommands(IClusterView cluster, string self, string
             _names.TryAdd(named, true);
         }
 
-        var nodes = await NodesAsync(session);
-        return verb switch
+        if (verb == "MYID")
         {
-            "MYID" => Reply.Of(RedisNodes.HexOf(self)),
-            "SENTINELS" or "REPLICAS" or "SLAVES" => Reply.Array.Empty,
-            "MASTERS" => Reply.Of(nodes.Count == 0 ? [] : Names.Select(each => MasterOf(nodes[0], each))),
-            "GET-MASTER-ADDR-BY-NAME" => nodes is [var master, ..]
-                ? Reply.Of([Reply.Of(master.Host), Reply.Of(TextOf(master.Port))])
-                : Reply.NullArray.Instance,
-            _ when nodes.Count == 0 => NoMaster,
-            "MASTER" => MasterOf(nodes[0], named),
-            _ => new Reply.Simple($"OK {TextOf(nodes.Count)} usable nodes. Each names a master by itself"),
-        };
-    }
-
-    // Only a member itself knows that it drains, so all are asked, but no client waits for one that is silent.
-    private async Task<List<RedisNode>> NodesAsync(RespSession session)
-    {
-        Task survey;
-        lock (_lock)
-        {
-            var isDue = _survey.IsCompleted && (_surveyedAt is not { } last || time.GetElapsedTime(last) >= BetweenSurveys);
-            (_survey, _surveyedAt) = isDue ? (SurveyAsync(), time.GetTimestamp()) : (_survey, _surveyedAt);
-            survey = time.GetElapsedTime(_surveyedAt!.Value) < SurveyWaitMax ? _survey : Task.CompletedTask;
+            return Reply.Of(RedisNodes.HexOf(self));
         }
 
-        await (survey.IsCompleted ? survey : Task.WhenAny(survey, Task.Delay(SurveyWaitMax, time)));
-        return RedisNodes.For(session, await cluster.RingAsync(), _avoided);
+        var view = await survey.ViewAsync(session);
+        return view is SentinelView.NoMaster(var reason)
+            ? Refuse(verb, reason)
+            : await AnswerAsync(session, verb, named, (SentinelView.Servers)view);
     }
 
-    private async Task SurveyAsync()
+    private async Task<Reply> AnswerAsync(RespSession session, string verb, string named, SentinelView.Servers view)
     {
-        await Task.Yield(); // out of the lock
-        var members = (await cluster.StatusAsync()).Members;
-        _avoided = [.. members.Where(static member => member.Node is null or { IsDraining: true }).Select(static member => member.Id)];
+        var master = view.Master;
+        switch (verb)
+        {
+            case "SENTINELS":
+                return Reply.Of(view.Sentinels.Select(SentinelOf));
+            case "CKQUORUM":
+                var usable = 1 + view.Sentinels.Count(static each => !each.IsSuspect);
+                return new Reply.Simple(Invariant($"OK {usable} usable Sentinels. This one can name a master"));
+            case "REPLICAS" or "SLAVES":
+                await survey.ReferAsync(session, view.Replicas, master);
+                return Reply.Of(view.Replicas.Select(replica => ReplicaOf(replica, master)));
+        }
+
+        await survey.ReferAsync(session, [master], master);
+        return verb switch
+        {
+            "MASTERS" => Reply.Of(Names.Select(each => MasterOf(view, each))),
+            "MASTER" => MasterOf(view, named),
+            _ => Reply.Of([Reply.Of(master.Host), Reply.Of(Invariant($"{master.Port}"))]),
+        };
     }
 }

@@ -12,6 +12,18 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node)
     /// <summary>True for a node of a Redis Cluster.</summary>
     public bool IsCluster => options is { SentinelName: null, Mode: RedisMode.Cluster };
 
+    /// <summary>True if Redis Cluster clients are served.</summary>
+    public bool ServesClusterClients => options.Mode != RedisMode.Single;
+
+    /// <summary>The reason why the node cannot write; null if it can.</summary>
+    public string? WriteProblem => node?.WriteProblem;
+
+    /// <summary>
+    /// True if the node calls itself a master. One that cannot write passes for a replica that has lost its master, so that clients and
+    /// load balancers which look for a master choose another node. Cluster clients go by <c>CLUSTER</c> instead.
+    /// </summary>
+    public bool IsMaster => IsCluster || WriteProblem is null;
+
     /// <summary>The mode, as <c>INFO</c> and <c>HELLO</c> name it.</summary>
     public string Mode =>
         options.SentinelName is not null ? "sentinel"

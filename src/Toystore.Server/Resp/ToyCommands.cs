@@ -98,6 +98,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         if (request.Count == 3)
         {
             (session.R, session.W) = (r, w);
+            session.NoteW(w);
             return Reply.Ok;
         }
 
@@ -120,6 +121,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         }
 
         command = command.Store?.NeedsLeader?.Invoke(inner) == true ? command.Queued! : command;
+        session.NoteW(command.Writes ? w : null);
         var before = (session.R, session.W);
         (session.R, session.W) = (r, w);
         try

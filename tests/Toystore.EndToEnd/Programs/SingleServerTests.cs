@@ -4,7 +4,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 using Toystore.EndToEnd.Processes;
-using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd.Programs;
 
@@ -42,7 +41,7 @@ public sealed class SingleServerTests : RealProcessTests
     [FullCheck]
     public async Task Django_Sidekiq_and_Laravel_use_their_databases_and_the_exporter_finds_its_metrics()
     {
-        var (folder, node) = (CopyPrograms(), (await StartClusterAsync(Five))[3]);
+        var (folder, node) = (CopyPrograms(Root), (await StartClusterAsync(Five))[3]);
         foreach (
             var (program, file) in ((string, string)[])[(Python, "django_cache.py"), ("ruby", "sidekiq_jobs.rb"), ("php", "laravel.php")]
         )
@@ -70,26 +69,6 @@ public sealed class SingleServerTests : RealProcessTests
             "db_keys{db=\"db0\"}",
         ];
         Assert.All(wanted, metric => Assert.Contains($"\nredis_{metric}", page.Output, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    [FullCheck]
-    public async Task Redis_py_and_ioredis_go_on_through_Sentinel_when_their_node_is_killed()
-    {
-        var folder = CopyPrograms();
-        (await Keep(RunningProcess.Start("npm", ["install", "--no-audit", "--no-fund"], directory: folder)).EndAsync(Cancel)).Expect(0);
-        var cluster = await StartClusterAsync(Five);
-        string[] ports = [.. cluster.Nodes.Select(static node => $"{node.SentinelPort}")];
-        RunningProcess[] clients =
-        [
-            Keep(RunningProcess.Start(Python, ["sentinel.py", .. ports], directory: folder)),
-            Keep(RunningProcess.Start("node", ["sentinel.js", .. ports], directory: folder)),
-        ];
-        await QueueProgramTests.UntilProgressAsync(clients);
-        using var sentinel = await RawRedis.ConnectAsync(cluster[1].SentinelPort, Cancel);
-        var master = sentinel.Ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
-        await cluster.Nodes.Single(node => master.EndsWith($"\n{node.RedisPort}\r\n", StringComparison.Ordinal)).KillAsync();
-        await QueueProgramTests.UntilProgressAsync(clients);
     }
 
     private static async Task CheckHealthAsync(string configuration)
@@ -161,9 +140,9 @@ public sealed class SingleServerTests : RealProcessTests
         return Path.Combine(folder, "out", "single.dll");
     }
 
-    private string CopyPrograms()
+    internal static string CopyPrograms(string root)
     {
-        var folder = Directory.CreateDirectory(Path.Combine(Root, "single")).FullName;
+        var folder = Directory.CreateDirectory(Path.Combine(root, "single")).FullName;
         foreach (var file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Programs", "single")))
         {
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));

@@ -224,6 +224,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.Watch"/>.</summary>
     AskWatch = 34,
 
+    /// <summary><see cref="PeerRequest.SentinelClient"/>.</summary>
+    SentinelClient = 35,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 

@@ -35,6 +35,7 @@ internal static class MessageTable
         new(FrameType.AskChannels, PeerRequest.AskChannels.Parse),
         new(FrameType.AskWatch, PeerRequest.Watch.Parse) { KeepsBytes = true },
         new(FrameType.AskScripts, PeerRequest.Scripts.Parse),
+        new(FrameType.SentinelClient, PeerRequest.SentinelClient.Parse),
         new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true },
         new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
         new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),

@@ -1,19 +1,27 @@
-// Counts with ioredis through Sentinel: node sentinel.js PORT...
-// It prints a line for each hundred, and fails if it gets a number twice or none for ten seconds.
+// Counts through Sentinel: node sentinel.js ioredis|node-redis PORT...
+// It prints a line for each ten, and fails if it gets a number twice or none for ten seconds.
 import assert from 'node:assert/strict'
+import { setTimeout as pause } from 'node:timers/promises'
+import { createSentinel } from '@redis/client'
 import { Redis } from 'ioredis'
 
-const sentinels = process.argv.slice(2).map(port => ({ host: '127.0.0.1', port: Number(port) }))
-const client = new Redis({ sentinels, name: 'mymaster' })
-const silence = setTimeout(() => assert.fail('no number for ten seconds'), 10_000)
+const [library, ...ports] = process.argv.slice(2)
+const sentinels = ports.map(port => ({ host: '127.0.0.1', port: Number(port) }))
+const name = 'mymaster'
+const client = library === 'ioredis' ? new Redis({ sentinels, name }) : createSentinel({ sentinelRootNodes: sentinels, name })
 client.on('error', () => {})
-for (let last = 0, count = 0; ; ) {
-  const number = await client.incr('count:ioredis').catch(() => null)
+if (library === 'node-redis') {
+  await client.connect()
+}
+
+const silence = setTimeout(() => assert.fail('no number for ten seconds'), 10_000)
+for (let last = 0, count = 0; ; await pause(20)) {
+  const number = await client.incr(`count:${library}`).catch(() => null)
   if (number !== null) {
     assert.ok(number > last)
     last = number
     silence.refresh()
-    if (++count % 100 === 0) {
+    if (++count % 10 === 0) {
       console.log('done')
     }
   }

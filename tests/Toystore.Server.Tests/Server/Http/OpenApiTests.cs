@@ -41,6 +41,7 @@ public sealed class OpenApiTests
             (door.Store.NextElements, door.Store.NextElementWrite) = (null, null);
             door.Store.Fault = door.Cluster.Fault = null;
             (door.Cluster.Problem, door.Cluster.IsGone) = (null, false);
+            door.Cluster.WriteProblem = null;
             scene.Given?.Invoke(door);
             var reply = await door.Send(
                 scene.Method,
@@ -432,5 +433,9 @@ public sealed class OpenApiTests
             new("GET", "/health/ready", 200),
             new("GET", "/health/ready", 410, door => (door.Cluster.Problem, door.Cluster.IsGone) = ("It has left.", true)),
             new("GET", "/health/ready", 503, door => door.Cluster.Problem = "It starts."),
+            new("GET", "/health/ready", 200, door => door.Cluster.WriteProblem = "It is cut off."),
+            new("GET", "/health/writable", 200),
+            new("GET", "/health/writable", 410, door => (door.Cluster.Problem, door.Cluster.IsGone) = ("It has left.", true)),
+            new("GET", "/health/writable", 503, door => door.Cluster.WriteProblem = "It is cut off."),
         ];
 }

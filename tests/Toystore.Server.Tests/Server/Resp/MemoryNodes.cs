@@ -31,7 +31,8 @@ internal static class MemoryNodes
         return node;
     }
 
-    private static ToystoreNode NodeOf(
+    /// <summary>Returns one member of a cluster, not started yet.</summary>
+    public static ToystoreNode NodeOf(
         MemberOptions self,
         List<MemberOptions> members,
         int copies,

@@ -29,14 +29,15 @@ internal sealed class RespServer
         Backlogs? backlogs = null,
         ValueRoom? jobs = null,
         RedisMode mode = RedisMode.Cluster,
-        string? sentinelName = null
+        string? sentinelName = null,
+        IClusterView? cluster = null
     )
     {
         Store = new RecordingToystore(time ?? Time);
         var rooms = new ValueRooms(bodiesBytesMax, Time);
         _door = new RespDoor(
             store ?? Store,
-            Cluster,
+            cluster ?? Cluster,
             new RespDoorOptions
             {
                 Self = self,

@@ -360,6 +360,7 @@ internal static class PeerGen
         Members.Select(member => (PeerRequest)new PeerRequest.Enter(member)),
         Gen.Select(Gen.Bool, MaybeValue(Slots), (begins, slot) => (PeerRequest)new PeerRequest.Repair(begins, slot)),
         Gen.Long.Select(ticks => (PeerRequest)new PeerRequest.AskHistory(TimeSpan.FromTicks(ticks))),
+        Gen.Byte.Select(number => (PeerRequest)new PeerRequest.SentinelClient($"::ffff:10.0.0.{number}", $"n{number:x}")),
         Gen.Select(Gen.UShort, Span, Text, (entries, last, user) => (PeerRequest)new PeerRequest.AskAccess(entries, last, user)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadKept(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),

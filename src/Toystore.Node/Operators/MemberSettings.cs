@@ -1,0 +1,24 @@
+namespace Toystore.Node.Operators;
+
+/// <summary>Compares the settings that members report (<see cref="NodeStatus.Settings"/>).</summary>
+internal static class MemberSettings
+{
+    /// <summary>Returns the value that most members have, or in a tie the first of them; null if none reports the setting.</summary>
+    public static string? MostCommon(IEnumerable<MemberStatus> members, string name) => ByValue(members, name).FirstOrDefault()?.Key;
+
+    /// <summary>Returns a warning for each setting on which the members differ.</summary>
+    public static List<string> Warnings(IReadOnlyList<MemberStatus> members) =>
+        [
+            .. from name in members.SelectMany(static member => member.Node?.Settings?.Keys ?? []).Distinct()
+            let values = ByValue(members, name).Select(static same => $"{same.Key} on {string.Join(", ", same)}").ToList()
+            where values.Count > 1
+            select $"--{name} must be the same on all members, but is {string.Join("; ", values)}. Restart those that have it wrong with the right value.",
+        ];
+
+    // Groups the members' ids by value, the largest group first.
+    private static IEnumerable<IGrouping<string, string>> ByValue(IEnumerable<MemberStatus> members, string name) =>
+        members
+            .Where(member => member.Node?.Settings?.ContainsKey(name) == true)
+            .GroupBy(member => member.Node!.Settings![name], static member => member.Id)
+            .OrderByDescending(static same => same.Count());
+}

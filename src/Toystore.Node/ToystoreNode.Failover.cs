@@ -1,0 +1,56 @@
+using Toystore.Core;
+using Toystore.Node.Cluster;
+using Toystore.Node.Membership;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node;
+
+/// <content>The state by which Sentinels and load balancers move clients to a node that can write.</content>
+public sealed partial class ToystoreNode
+{
+    private volatile QuorumMonitor? _quorum;
+
+    /// <inheritdoc/>
+    public string? WriteProblem =>
+        _node is { Up.IsCompletedSuccessfully: true, Departure: null } ? _quorum?.Problem : Problem ?? "The node is starting.";
+
+    /// <summary>The number of members that this node reaches, including itself.</summary>
+    internal int ReachableMembers => _quorum?.Reachable ?? 1;
+
+    /// <summary>The clients that Sentinels have sent to this node.</summary>
+    internal SentinelClients SentinelClients { get; } = new();
+
+    /// <summary>The port at which the Sentinel listens, minus the port at which Redis clients are served; null without a Sentinel.</summary>
+    internal int? SentinelPortOffset { get; set; }
+
+    // A container publishes other ports than it listens at. The Sentinel's is taken to be shifted as far as the announced Redis port.
+    private string? SentinelAddress()
+    {
+        if (_node?.Engine?.Snapshot is not { } now || now.Ring.Member(now.Self)?.RedisEndpoint is not { } redis)
+        {
+            return null;
+        }
+
+        var port = redis.Port + SentinelPortOffset;
+        return port is > 0 and <= ushort.MaxValue ? new Core.Placement.Endpoint(redis.Host, port.Value).ToString() : null;
+    }
+
+    /// <summary>Tells a member that this node's Sentinel is sending a client to it. Ends with the request timeout at the latest.</summary>
+    internal async Task ReferAsync(string client, string member, string master)
+    {
+        if (_node?.Engine is not { } engine || !NodeId.TryParse(member, out var id))
+        {
+            return;
+        }
+
+        if (id == engine.Snapshot.Self)
+        {
+            SentinelClients.Add(client, master);
+            return;
+        }
+
+        var request = new PeerRequest.SentinelClient(client, master);
+        await engine.Peers.CallAsync(id, engine.Snapshot.Epoch, request, Deadline.After(_options.Timeout, _time), CancellationToken.None);
+    }
+}

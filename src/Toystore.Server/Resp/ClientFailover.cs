@@ -1,0 +1,83 @@
+using Toystore.Node.Cluster;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// Moves clients away from a node that cannot write. Most of them look for a master only when they connect, so their connections are
+/// closed, as a Redis Sentinel closes those of a master that it demotes. Clients that have simply chosen this node stay, and can still read.
+/// </summary>
+internal sealed class ClientFailover(Connections connections, ServerRole role, SentinelClients sentinelClients, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // Other Sentinels may send a client back until they have noticed too. One that connects later wants this very node.
+    private static readonly TimeSpan EvictionPeriod = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _lock = new(); // guards _isWatching
+    private bool _isWatching;
+    private long? _failedAt; // null while the node can write; only the loop touches it
+
+    /// <summary>Starts to watch the node's health, until the last connection has ended. To be called for each new connection.</summary>
+    public void Watch()
+    {
+        lock (_lock)
+        {
+            if (_isWatching)
+            {
+                return;
+            }
+
+            _isWatching = true;
+        }
+
+        _ = WatchAsync();
+    }
+
+    private async Task WatchAsync()
+    {
+        do
+        {
+            await Task.Delay(Interval, time);
+            _failedAt = role.WriteProblem is null ? null : _failedAt ?? time.GetTimestamp();
+            var isEvicting = _failedAt is { } since && time.GetElapsedTime(since) < EvictionPeriod;
+            var isMaster = role.IsMaster;
+            connections.ForEach(session =>
+            {
+                if (!session.IsClosed && MustReconnect(session, isMaster, isEvicting))
+                {
+                    session.Close();
+                }
+            });
+        } while (KeepWatching());
+    }
+
+    private bool MustReconnect(RespSession session, bool isMaster, bool isEvicting) =>
+        session.ReportedRole switch
+        {
+            ReportedRole.Replica => isMaster,
+            ReportedRole.Master when !isMaster => true,
+            _ => isEvicting && sentinelClients.MasterOf(session.Host) is not null,
+        };
+
+    private bool KeepWatching()
+    {
+        lock (_lock)
+        {
+            _isWatching = connections.Count > 0;
+            return _isWatching;
+        }
+    }
+}
+
+/// <summary>The role that a client was told this node has.</summary>
+internal enum ReportedRole
+{
+    /// <summary>The client has not asked.</summary>
+    None,
+
+    /// <summary>A master.</summary>
+    Master,
+
+    /// <summary>A replica.</summary>
+    Replica,
+}

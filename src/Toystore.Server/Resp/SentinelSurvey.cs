@@ -1,0 +1,112 @@
+using Toystore.Core.Placement;
+using Toystore.Node;
+using Toystore.Node.Operators;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// A Sentinel's knowledge of the members. Only a member itself knows that it drains or cannot write, so all are asked, at most once a
+/// second and only while clients are interested. Safe to call from any thread.
+/// </summary>
+internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRole role, ToystoreNode? node, TimeProvider time)
+{
+    private const string ModeSetting = "redis-mode";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100); // no client waits longer for a silent member
+
+    private readonly Lock _lock = new(); // guards the two fields below
+    private Task _survey = Task.CompletedTask;
+    private long? _startedAt;
+    private volatile Findings? _findings;
+
+    /// <summary>Returns the servers as a client is to see them.</summary>
+    public async Task<SentinelView> ViewAsync(RespSession session)
+    {
+        if (role.WriteProblem is { } problem)
+        {
+            return new SentinelView.NoMaster(problem);
+        }
+
+        await RefreshAsync();
+        var (avoided, sentinels) = _findings!;
+        var nodes = RedisNodes.For(session, await cluster.RingAsync(), avoided);
+        if (nodes.Count == 0)
+        {
+            return new SentinelView.NoMaster("No member that accepts Redis clients is up.");
+        }
+
+        // A client that asks each server for its role, as StackExchange.Redis does, would take every replica for another master.
+        var replicas =
+            session.ReportedRole == ReportedRole.None ? nodes.Skip(1).Where(each => !each.IsSuspect && !avoided.Contains(each.Id)) : [];
+        return new SentinelView.Servers(nodes[0], [.. replicas], sentinels);
+    }
+
+    /// <summary>Tells members that a client is about to connect to them, and which master it was given.</summary>
+    public Task ReferAsync(RespSession session, IEnumerable<RedisNode> members, RedisNode master) =>
+        node is null
+            ? Task.CompletedTask
+            : WaitBrieflyAsync(Task.WhenAll(members.Select(member => node.ReferAsync(session.Host, member.Id, master.Id))));
+
+    private Task WaitBrieflyAsync(Task task) => task.IsCompleted ? task : Task.WhenAny(task, Task.Delay(WaitMax, time));
+
+    private Task RefreshAsync()
+    {
+        lock (_lock)
+        {
+            if (_survey.IsCompleted && (_startedAt is not { } last || time.GetElapsedTime(last) >= Interval))
+            {
+                _survey = SurveyAsync();
+                _startedAt = time.GetTimestamp();
+            }
+
+            // Some clients keep the first list of Sentinels that they get, so that list must be complete.
+            if (_findings is null)
+            {
+                return _survey;
+            }
+
+            return time.GetElapsedTime(_startedAt!.Value) < WaitMax ? WaitBrieflyAsync(_survey) : Task.CompletedTask;
+        }
+    }
+
+    private async Task SurveyAsync()
+    {
+        await Task.Yield(); // leaves the lock
+        var members = (await cluster.StatusAsync()).Members;
+        var mode = MemberSettings.MostCommon(members, ModeSetting);
+        _findings = new Findings(
+            [.. members.Where(member => IsAvoided(member.Node, mode)).Select(static member => member.Id)],
+            [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
+        );
+    }
+
+    private static bool IsAvoided(NodeStatus? member, string? usualMode) =>
+        member is null or { IsDraining: true } or { CannotWrite: true }
+        || (member.Settings?.GetValueOrDefault(ModeSetting) ?? usualMode) != usualMode;
+
+    // A member that does not answer keeps its last known address.
+    private RedisNode? SentinelOf(MemberStatus member)
+    {
+        if (member.Node is null)
+        {
+            return _findings?.Sentinels.Find(known => known.Id == member.Id) is { } last ? last with { IsSuspect = true } : null;
+        }
+
+        return Endpoint.TryParse(member.Node.Sentinel, out var at) ? new RedisNode(member.Id, at.Host, at.Port) : null;
+    }
+
+    private sealed record Findings(HashSet<string> Avoided, List<RedisNode> Sentinels);
+}
+
+/// <summary>The servers that a Sentinel shows to one client.</summary>
+internal abstract record SentinelView
+{
+    private SentinelView() { }
+
+    /// <summary>The client's master, the other members that it may use, and the other Sentinels.</summary>
+    public sealed record Servers(RedisNode Master, IReadOnlyList<RedisNode> Replicas, IReadOnlyList<RedisNode> Sentinels) : SentinelView;
+
+    /// <summary>No master can be named. Clients believe any Sentinel, so one that is cut off must not call them to itself.</summary>
+    public sealed record NoMaster(string Reason) : SentinelView;
+}

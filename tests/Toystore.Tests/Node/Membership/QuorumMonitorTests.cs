@@ -1,0 +1,58 @@
+using Toystore.Node.Membership;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Membership;
+
+public sealed class QuorumMonitorTests
+{
+    [Fact]
+    public void A_healthy_cluster_is_not_pinged() =>
+        Run(
+            static async (cluster, monitor) =>
+            {
+                await cluster.PassAsync(5000);
+                Assert.Equal(5, monitor.Reachable);
+                Assert.DoesNotContain(cluster.Fabric.Sent, static call => call.Request is PeerRequest.Probe);
+            }
+        );
+
+    [Theory]
+    [InlineData(Passage.LoseRequest)]
+    [InlineData(Passage.Refuse)]
+    public void A_node_that_is_cut_off_knows_it_three_seconds_after_its_first_doubt(Passage cut) =>
+        Run(
+            async (cluster, monitor) =>
+            {
+                cluster.Isolate(0, cut);
+                cluster.Link(0, 1).Believed = PeerState.Suspect;
+                await cluster.PassAsync(3100);
+                Assert.StartsWith("This node reaches 1 of 5 members, and a write needs 2.", monitor.Problem, StringComparison.Ordinal);
+
+                cluster.Heal();
+                await cluster.PassAsync(2100);
+                Assert.Null(monitor.Problem);
+            }
+        );
+
+    [Fact]
+    public void A_minority_of_W_members_can_write() =>
+        Run(
+            static async (cluster, monitor) =>
+            {
+                cluster.Part(0, 1);
+                cluster.Link(0, 2).Believed = PeerState.Suspect;
+                await cluster.PassAsync(5000);
+                Assert.Equal((2, null), (monitor.Reachable, monitor.Problem));
+            }
+        );
+
+    private static void Run(Func<TestCluster, QuorumMonitor, Task> scenario) =>
+        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+        {
+            var engine = cluster.Nodes[0].Engine;
+            using var monitor = new QuorumMonitor(engine.Current, engine.Peers, cluster.Time);
+            await scenario(cluster, monitor);
+        });
+}
