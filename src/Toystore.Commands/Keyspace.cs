@@ -217,6 +217,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     {
         get
         {
+            NoteLookup(key);
             if (!_open.TryGetValue(key, out var open))
             {
                 Guess([key]);
@@ -333,6 +334,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     private Reply Run(StoreCommand command, Words request)
     {
         var mark = _journal.Count;
+        NoteCommand(command, request);
         var reply = command.Run(this, request);
         if (NotesEvents && _journal.Count > mark && !command.IsOfOneSlot)
         {

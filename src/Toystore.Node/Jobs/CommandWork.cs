@@ -150,6 +150,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <inheritdoc/>
     protected override void Answer(Exception? problem)
     {
+        EndFootprints();
         for (var request = _first; request is not null; request = request.Next)
         {
             if (problem is null)
@@ -215,6 +216,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             reply = JobCodec.TooLarge;
         }
 
+        KeepFootprint(job, before);
         var hasChanged = _keys.Journal.Count > before;
         request.HasChanged |= hasChanged;
         _isAtomic |= hasChanged && (job.IsAtomic || _keys.HasTurnedAtomic);
@@ -364,6 +366,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         var foreign = job.Foreign.Count == 0 ? [] : ForeignKeysOf(job);
         try
         {
+            BeginFootprint(job);
             _keys.BeginJob(seed, isBrief);
             foreach (var key in foreign)
             {

@@ -68,7 +68,7 @@ internal sealed partial class Feed
         {
             for (var number = 0UL; await HasRoomAsync() && BeginPoll(stream, number) is var (poll, version); number++)
             {
-                if (!EndPoll(source, stream, version, await CallAsync(owner, poll) as WatchReply.Polled))
+                if (!EndPoll(source, stream, version, await PollAsync(stream, poll) as WatchReply.Polled))
                 {
                     await PauseAsync(ReopenPause);
                     break;
@@ -167,6 +167,11 @@ internal sealed partial class Feed
             {
                 Take(stream, reply);
                 stream.Version = version;
+            }
+
+            if (reply is null || !OwnerStream.MayHaveMore(reply.Notices))
+            {
+                NoteDrained(stream, isBroken: reply is null);
             }
 
             CompleteAttached();

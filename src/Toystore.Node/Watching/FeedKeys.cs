@@ -165,6 +165,14 @@ internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<Wat
         _reads.Enqueue(entry, Deadline.After(pause < RetryPauseMax ? pause : RetryPauseMax, time).Timestamp);
     }
 
+    /// <summary>Returns the digest of the last reported state of a key; null if none is remembered.</summary>
+    public ulong? ReportedDigestOf(Key key) => _entries.GetValueOrDefault(key)?.Told?.Digest;
+
+    /// <summary>True if an owner has sent a notice of a key that has not been reported yet.</summary>
+    public bool HasUnreported(Key key) =>
+        _entries.TryGetValue(key, out var entry)
+        && (entry.Wanted is not null || entry.Notices.Exists(notice => !Covers(entry.Told, notice.State)));
+
     /// <summary>Keeps a key in memory while it is read for one watcher, until <see cref="EndScanRead"/>.</summary>
     public void BeginScanRead(Key key) => EntryOf(key).Readers++;
 

@@ -48,6 +48,10 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>True if no key waits.</summary>
     public bool IsDrained => _order.Count == 0;
 
+    /// <summary>True if the notices fill a reply, so that more may wait at their owner.</summary>
+    public static bool MayHaveMore(IReadOnlyList<Notice> notices) =>
+        notices.Count >= NoticesMax || notices.Sum(static notice => EntryBytes + notice.Key.Length) >= NoticeBytesMax;
+
     /// <summary>Replaces the interests.</summary>
     public void Follow(Interests interests)
     {
