@@ -13,7 +13,7 @@ namespace Toystore.Core.Voting;
 internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ulong number = 0)
 {
     private int _isProposing;
-    private ulong _recovered; // the name of the proposal that the recovery has completed
+    private ulong? _recovered; // the name of the proposal that the recovery has completed; null if it has completed none
 
     /// <summary>The slot.</summary>
     public Slot Slot => slot;
@@ -108,7 +108,8 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
         if (!IsRecovered)
         {
             Found = Found is { Open: { } open } vote ? vote with { Open = open with { Records = [], Slots = [] } } : Found;
-            (_recovered, IsRecovered) = (name, true);
+            _recovered = name == SlotProposal.Empty.Name ? null : name;
+            IsRecovered = true;
         }
 
         Withdraw();

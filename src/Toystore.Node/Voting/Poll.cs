@@ -91,7 +91,7 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
             return false;
         }
 
-        ProposedSlot[] slots = proposal is { Parts.Count: > 1, Name: > 0 }
+        ProposedSlot[] slots = proposal is { Parts.Count: > 1, HasRecords: true }
             ? [.. proposal.Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))]
             : [];
         for (var index = 0; proposal.IsVoted && index < proposal.Parts.Count; index++)
@@ -275,7 +275,7 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
         var state = StateOf(calls, proposal);
         if (state == WriteState.Done)
         {
-            if (proposal.Name != 0)
+            if (proposal.HasRecords)
             {
                 (chosen ??= []).Add(proposal);
             }
@@ -336,7 +336,9 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
 
         var mayRunAgain = verdict is VoteVerdict.Outvoted or VoteVerdict.Overtaken or VoteVerdict.Differs or VoteVerdict.TooLow;
         var refusal = mayRunAgain ? null : VotingParts.RefusalOf(verdict);
-        if (proposal.IsRecovery || !proposal.IsVoted || refused.Count > 0)
+
+        // A recovery checks no digests, so it cannot confirm the reads of a proposal without records (rule 6).
+        if (proposal.IsRecovery || !proposal.HasRecords || refused.Count > 0)
         {
             End(proposal, refusal);
         }

@@ -31,6 +31,9 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>A random number that names the proposal; 0 if it has no records.</summary>
     public ulong Name { get; set; }
 
+    /// <summary>True if it changes anything. Otherwise it has no name, and a recovery cannot tell it from other empty proposals.</summary>
+    public bool HasRecords => Name != SlotProposal.Empty.Name;
+
     /// <summary>True if the owners vote on it, although it may have no records.</summary>
     public bool IsVoted { get; set; }
 

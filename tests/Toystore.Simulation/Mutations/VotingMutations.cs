@@ -120,7 +120,13 @@ internal static class VotingMutations
             new(
                 "refused-after-proposal",
                 "An operation whose proposal has failed is reported as not done.",
-                new Edit(Poll, "|| !proposal.IsVoted || refused.Count > 0)", "|| !proposal.IsVoted || refused.Count > 0 || IsPlanted)")
+                new Edit(Poll, "|| refused.Count > 0)", "|| refused.Count > 0 || IsPlanted)")
+            ),
+            new(
+                "recovery-confirms-reads",
+                "A failed proposal without records counts as stored once an empty recovery has followed it, so its reads are answered.",
+                new Edit(Poll, "|| !proposal.HasRecords", "|| !(IsPlanted ? proposal.IsVoted : proposal.HasRecords)"),
+                new Edit(Lead, "name == SlotProposal.Empty.Name ?", "name == SlotProposal.Empty.Name && !IsPlanted ?")
             ),
             new(
                 "always-run-again",

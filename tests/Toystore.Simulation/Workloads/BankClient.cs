@@ -47,7 +47,12 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
         };
 
     /// <summary>Sends requests to any node, until the world's time has come.</summary>
-    public async Task RunAsync(long until)
+    public Task RunAsync(long until) =>
+        plan.HasNotes
+            ? Task.WhenAll(SendAsync(until), new NoteClient(world, plan, name, world.For($"notes of {name}")).RunAsync(until))
+            : SendAsync(until);
+
+    private async Task SendAsync(long until)
     {
         while (world.Loop.Now < until)
         {

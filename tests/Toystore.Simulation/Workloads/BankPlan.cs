@@ -26,6 +26,9 @@ internal sealed record BankPlan
     /// <summary>The kinds of requests. Each is as likely as any other.</summary>
     public required IReadOnlyList<BankKind> Kinds { get; init; }
 
+    /// <summary>True if a <see cref="NoteClient"/> runs beside each client.</summary>
+    public bool HasNotes { get; init; }
+
     /// <summary>Returns the hash with an account's balance, and a field for each transfer that it has had.</summary>
     public Key LedgerOf(int account) => KeyOf(account, "ledger");
 
@@ -35,7 +38,11 @@ internal sealed record BankPlan
     /// <summary>Returns an account's list of coins.</summary>
     public Key CoinsOf(int account) => KeyOf(account, "coins");
 
-    public override string ToString() => $"{Clients} clients on {Accounts} accounts in {Slots} slots ({string.Join(" ", Kinds)})";
+    /// <summary>Returns the key of a note in an account's slot.</summary>
+    public Key NoteOf(int account, string id) => KeyOf(account, $"note.{id}.");
+
+    public override string ToString() =>
+        $"{Clients} clients on {Accounts} accounts in {Slots} slots ({string.Join(" ", Kinds)}){(HasNotes ? ", with notes" : "")}";
 
     private Key KeyOf(int account, string name) => (Key)$"{Prefix}{{{Salt}.{account % Slots}}}{name}{account}";
 }

@@ -37,7 +37,8 @@ internal static partial class Themes
 
     /// <summary>
     /// The shape that a seed drew, as one with a bank. At most one disk is lost, and only where another owner has what it had, so that
-    /// every promise holds without exception. In every twenty-fifth seed slots move, and in every third backups are made.
+    /// every promise holds without exception. In every twenty-fifth seed slots move, and in every third backups are made. Seeds
+    /// that end in 9 mix in plain writes.
     /// </summary>
     public static Shape Bank(Shape shape, Chance chance, ulong seed)
     {
@@ -47,7 +48,7 @@ internal static partial class Themes
 
         // KilledAlone may cut the power too. That costs one node its unsynced writes, which only another owner can give back.
         var needsFsync = some.FaultKinds.Contains(FaultKind.PowerLoss) || (some.N == 1 && some.FaultKinds.Contains(FaultKind.KilledAlone));
-        return some with
+        var bank = some with
         {
             Durability = needsFsync ? WriteDurability.Fsync : some.Durability,
             Work = some.Work with
@@ -89,7 +90,27 @@ internal static partial class Themes
                 ],
             },
         };
+        return seed % 10 == 9 ? WithNotes(bank, chance) : bank;
     }
+
+    // Single links stay cut for seconds. The leader keeps its majority but misses plain writes, and the owner that it cannot reach is left
+    // with an open vote, and asks for a recovery.
+    private static Shape WithNotes(Shape shape, Chance chance) =>
+        shape with
+        {
+            Members = chance.Pick([3, 3, 4]),
+            N = 3,
+            R = 2,
+            W = 2,
+            Victim = 0,
+            LosesDisk = false,
+            Durability = WriteDurability.Fsync,
+            FaultKinds = [FaultKind.Bridge, FaultKind.Bridge, FaultKind.Bridge, FaultKind.CutOneWay, chance.Pick(HarmlessToDisks)],
+            FaultPause = TimeSpan.FromSeconds(3),
+            FaultLasts = TimeSpan.FromSeconds(3),
+            Work = shape.Work with { Duration = TimeSpan.FromSeconds(20) },
+            Bank = shape.Bank! with { Clients = 6, Pause = TimeSpan.FromMilliseconds(500), Kinds = [BankKind.Increment], HasNotes = true },
+        };
 
     private static Shape Contested(Shape shape, Chance chance)
     {

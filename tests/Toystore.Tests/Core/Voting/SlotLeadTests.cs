@@ -52,6 +52,15 @@ public sealed class SlotLeadTests
     }
 
     [Fact]
+    public void An_empty_recovery_does_not_complete_an_earlier_empty_proposal()
+    {
+        var lead = new SlotLead(A, Ballot(9), default(SlotVote));
+        Assert.True(lead.TryPropose());
+        lead.Finish(SlotProposal.Empty.Name);
+        Assert.NotEqual(ProposalFate.Stored, lead.FateOf(SlotProposal.Empty.Name, Ballot(5)));
+    }
+
+    [Fact]
     public void A_ballot_that_was_recovered_elsewhere_tells_nothing() =>
         Assert.Equal(ProposalFate.Unknown, new SlotLead(A, Ballot(9), found: null, number: 3).FateOf(P, Ballot(5)));
 

@@ -39,6 +39,28 @@ public sealed class LeaderChangeTests
         );
 
     [Fact]
+    public void A_script_that_shares_its_round_with_a_recovery_sees_a_write_that_the_leader_has_missed() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "incr {t}");
+                await cluster.PassAsync(5000);
+                cluster.Cut(owners[0], owners[1], Passage.LoseRequest);
+                await cluster.PutAsync(owners[1], "{t}note", "written");
+
+                // The recovery and the script wait behind the increment, and so are sent together.
+                cluster.Link(owners[0], owners[2]).Hold();
+                var increment = cluster.AskAsync(owners[0], "incr {t}");
+                await cluster.PassAsync(10);
+                var recovery = cluster.Nodes[owners[0]].Engine.Commands.RecoverAsync(Slot.Of("{t}"));
+                var script = cluster.AskAsync(owners[0], "eval return(redis.call('get',KEYS[1])) 1 {t}note");
+                cluster.Link(owners[0], owners[2]).Release();
+                await recovery;
+                Assert.Equal(("2", "written"), (await increment, await script));
+            }
+        );
+
+    [Fact]
     public void A_chosen_transaction_is_completed_by_the_next_leader() =>
         Run(
             async (cluster, owners) =>
