@@ -287,6 +287,12 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 return ReplyWithoutBallot(request);
             }
 
+            if (needed == Certainty.Alone && _certainty < Certainty.Sloppy && run.Reply is not null && UnconfirmedReads.Any(job, _keys))
+            {
+                _keys.UndoTo(before);
+                return NoQuorum();
+            }
+
             if (_keys.TakeRefusals() is { } refusals && run.Reply is not null) // any other job runs again
             {
                 parts.Refused(job.User!, refusals);
