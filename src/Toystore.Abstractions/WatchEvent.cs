@@ -33,7 +33,11 @@ public abstract record WatchEvent
     }
 
     /// <summary>A key holds a new object. The typed form of a watch reports this instead of <see cref="Written"/>.</summary>
-    public sealed record Written<T>(Key Key, T Value) : OfKey(Key);
+    public sealed record Written<T>(Key Key, T Value) : OfKey(Key)
+    {
+        /// <inheritdoc cref="Written.ExpiresAt"/>
+        public DateTimeOffset? ExpiresAt { get; init; }
+    }
 
     /// <summary>A key was deleted.</summary>
     public sealed record Deleted(Key Key) : OfKey(Key);
@@ -61,7 +65,7 @@ public readonly record struct WatchCursor(string Text)
 }
 
 /// <summary>The options of <see cref="IToystore.WatchAsync"/>.</summary>
-public sealed record WatchOptions
+public sealed partial record WatchOptions
 {
     /// <summary>The cursor of an earlier watch to resume from; null to start now.</summary>
     public WatchCursor? Cursor { get; init; }
