@@ -32,6 +32,23 @@ internal sealed class ChannelInbox
             ? name
             : throw new ToystoreException($"The name of a channel must have 1 to {NameBytesMax} bytes.");
 
+    /// <summary>Returns the bytes of the name of a channel to subscribe to.</summary>
+    /// <exception cref="ToystoreException">The name is invalid, or is that of keyspace notifications.</exception>
+    public static byte[] NameToSubscribe(string channel) =>
+        channel.StartsWith("__keyspace@", StringComparison.Ordinal) || channel.StartsWith("__keyevent@", StringComparison.Ordinal)
+            ? throw new ToystoreException("Keyspace notifications are for Redis clients. Watch the keys instead.")
+            : NameOf(channel);
+
+    /// <summary>Returns a copy of a message to publish.</summary>
+    /// <exception cref="ToystoreException">The message is too large.</exception>
+    public static byte[] CopyOf(ReadOnlyMemory<byte> message, long bytesMax) =>
+        message.Length > bytesMax
+            ? throw new ToystoreException($"A message may have {bytesMax} bytes; this one has {message.Length}.")
+            {
+                Reason = ToystoreError.TooLarge,
+            }
+            : message.ToArray();
+
     /// <summary>Adds a message, unless too many wait: that ends the subscription.</summary>
     public void Add(ReadOnlyMemory<byte> message)
     {
@@ -39,6 +56,9 @@ internal sealed class ChannelInbox
         {
             End(
                 new ToystoreException($"The subscriber has left {BytesMax >> 20} MiB of messages unread. Read faster, and subscribe again.")
+                {
+                    Reason = ToystoreError.Overloaded,
+                }
             );
         }
 

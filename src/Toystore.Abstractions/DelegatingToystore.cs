@@ -13,6 +13,9 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
     public virtual JsonSerializerOptions? JsonOptions => inner.JsonOptions;
 
     /// <inheritdoc/>
+    public virtual bool StringsAsJson => inner.StringsAsJson;
+
+    /// <inheritdoc/>
     TimeProvider IHasClock.Clock => IHasClock.Of(inner);
 
     /// <inheritdoc/>

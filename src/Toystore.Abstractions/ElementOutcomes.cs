@@ -39,6 +39,9 @@ public abstract record ElementReadOutcome
     {
         /// <summary>True if the key holds a single value, not a collection.</summary>
         public bool IsWrongType { get; init; }
+
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
     }
 
     /// <summary>
@@ -78,6 +81,9 @@ public abstract record ElementWriteOutcome
     {
         /// <summary>True if the key holds a single value, or a collection of another type.</summary>
         public bool IsWrongType { get; init; }
+
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
     }
 
     /// <summary>

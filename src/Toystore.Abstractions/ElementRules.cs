@@ -16,6 +16,7 @@ internal static class ElementRules
     public const string NotOffered =
         "This IToystore does not support collections. If it wraps another one, it must forward the calls for elements.";
     public const string NoCursor = "The position to continue after did not come from a page of this collection. Start again without it.";
+    public const string TooLarge = "An element and its name together exceed the cluster's value size limit.";
     public const string StreamIsReadOnly = "Only Redis commands change a stream: use XADD, XDEL or XTRIM.";
 
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);

@@ -8,11 +8,4 @@ internal interface IHasClock
 
     /// <summary>Returns the clock of a store; the system's if it has none.</summary>
     static TimeProvider Of(IToystore store) => (store as IHasClock)?.Clock ?? TimeProvider.System;
-
-    /// <summary>Returns the end of a time to live; null if there is none, or it is past the end of the calendar.</summary>
-    static DateTimeOffset? EndOf(IToystore store, TimeSpan? expiry)
-    {
-        var now = Of(store).GetUtcNow();
-        return expiry < DateTimeOffset.MaxValue - now ? now + expiry : null;
-    }
 }

@@ -13,6 +13,12 @@ public interface IToystore
     /// <summary>The options with which the typed calls serialize objects; null for <see cref="JsonSerializerOptions.Web"/>.</summary>
     JsonSerializerOptions? JsonOptions => null;
 
+    /// <summary>
+    /// True if the generic calls write and read strings and bytes only as JSON, as the release of level 5 does. False, the default, stores
+    /// them raw. Elements and messages are not affected. Set it with <see cref="ToystoreExtensions.WithStringsAsJson"/>.
+    /// </summary>
+    bool StringsAsJson => false;
+
     /// <summary>Returns the values of a key: several if they were written concurrently and no later write has resolved them.</summary>
     ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -117,7 +123,8 @@ public interface IToystore
 /// <summary>A value with its metadata.</summary>
 /// <param name="Bytes">The content, from 0 bytes to the cluster's limit (16 MiB by default). The bytes are not copied, and may be sent to
 /// owners even after the call has ended: never change them.</param>
-/// <param name="ContentType">A media type, at most 255 bytes; null if the writer gave none.</param>
+/// <param name="ContentType">A media type, at most 255 bytes; null if the writer gave none. Null means the same as
+/// <c>application/octet-stream</c>, which is what the client reports.</param>
 /// <param name="ExpiresAt">The time at which the value expires, to the millisecond; null for never.</param>
 public readonly record struct Value(ReadOnlyMemory<byte> Bytes, string? ContentType = null, DateTimeOffset? ExpiresAt = null)
 {

@@ -48,10 +48,12 @@ public sealed partial class InMemoryToystore
     public ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        _ = IsAvailable ? ChannelInbox.NameOf(channel) : throw new ToystoreException(MadeUnavailable);
+        _ = ChannelInbox.NameOf(channel);
+        var copy = ChannelInbox.CopyOf(message, ValueBytesMax);
+        RequireAvailable();
         lock (_lock)
         {
-            var (listeners, copy) = (_listeners.FindAll(each => each.Channel == channel), message.ToArray());
+            var listeners = _listeners.FindAll(each => each.Channel == channel);
             listeners.ForEach(each => each.Inbox.Add(copy));
             return new(listeners.Count);
         }
@@ -63,7 +65,8 @@ public sealed partial class InMemoryToystore
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        _ = IsAvailable ? ChannelInbox.NameOf(channel) : throw new ToystoreException(MadeUnavailable);
+        _ = ChannelInbox.NameToSubscribe(channel);
+        RequireAvailable();
         var inbox = new ChannelInbox();
         lock (_lock)
         {
@@ -97,7 +100,7 @@ public sealed partial class InMemoryToystore
             try
             {
                 var (outcome, wait) = faults.IsUnavailable
-                    ? (new CommandOutcome.NotDone(NotDoneReason.Unavailable, MadeUnavailable), TimeSpan.Zero)
+                    ? (new CommandOutcome.NotDone(NotDoneReason.Unavailable, MadeUnavailable) { IsUnreachable = new(true) }, TimeSpan.Zero)
                     : Commands?.Run(this, command, _time.GetUtcNow())
                         ?? (
                             new CommandOutcome.Invalid(
@@ -109,7 +112,9 @@ public sealed partial class InMemoryToystore
                             TimeSpan.Zero
                         );
                 _written ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                var isUnknown = !ReferenceEquals(held, Held(command.Key)) && faults.TakeUnknown();
+
+                // A queue waits with BLMOVE. The fault is kept for the pop that follows.
+                var isUnknown = command.Name != "BLMOVE" && !ReferenceEquals(held, Held(command.Key)) && faults.TakeUnknown();
                 return (isUnknown ? new CommandOutcome.Unknown(MadeUnknown) : outcome, wait, _written.Task);
             }
             finally

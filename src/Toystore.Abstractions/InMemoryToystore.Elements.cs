@@ -26,7 +26,14 @@ public sealed partial class InMemoryToystore
         cancellationToken.ThrowIfCancellationRequested();
         options ??= new ElementReadOptions();
         var after = PlaceOf(options.After);
-        if ((ElementRules.Check(options) ?? (options.After is not null && after is null ? ElementRules.NoCursor : null)) is { } problem)
+        if (
+            (
+                RequestRules.Check(key)
+                ?? ElementRules.Check(options)
+                ?? (options.After is not null && after is null ? ElementRules.NoCursor : null)
+            ) is
+            { } problem
+        )
         {
             return new(new ElementReadOutcome.Invalid(problem));
         }
@@ -55,9 +62,14 @@ public sealed partial class InMemoryToystore
     {
         cancellationToken.ThrowIfCancellationRequested();
         options ??= new ElementWriteOptions();
-        if (ElementRules.Check(type, elements, options with { IsRaw = false }) is { } problem)
+        if ((RequestRules.Check(key) ?? ElementRules.Check(type, elements, options with { IsRaw = false })) is { } problem)
         {
             return new(new ElementWriteOutcome.Invalid(problem));
+        }
+
+        if (elements.Any(element => (long)element.Name.Length + element.Value.Length > ValueBytesMax))
+        {
+            return new(new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, ElementRules.TooLarge));
         }
 
         if (key.Length > ElementRules.KeyBytesMax)
@@ -94,7 +106,7 @@ public sealed partial class InMemoryToystore
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (ElementRules.Check(names.Count) is { } problem)
+        if ((RequestRules.Check(key) ?? ElementRules.Check(names.Count)) is { } problem)
         {
             return new(new ElementWriteOutcome.Invalid(problem));
         }

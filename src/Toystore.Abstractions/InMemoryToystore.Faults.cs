@@ -46,18 +46,32 @@ public sealed partial class InMemoryToystore
     }
 
     /// <summary>Adds a value beside those of a key, as a write on the other side of a partition does.</summary>
+    /// <exception cref="ToystoreException">The value or the number of values exceeds its limit.</exception>
     public void AddSibling(Key key, Value value)
     {
         lock (_lock)
         {
-            Write(key, new WriteOptions { Policy = ConflictPolicy.Siblings }, default, default, _ => new Update.Made(value, null));
+            var outcome = Write(key, value, new WriteOptions { Policy = ConflictPolicy.Siblings }, default, default);
+            if (outcome is not WriteOutcome.Done)
+            {
+                throw ToystoreException.Of(key, outcome);
+            }
         }
     }
 
     /// <summary>Adds an object beside the values of a key, as a write on the other side of a partition does.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
     [RequiresDynamicCode(ObjectFormat.NeedsReflection)]
-    public void AddSibling<T>(Key key, T value) => AddSibling(key, new ObjectFormat<T>(ObjectFormat.TypeOf<T>(this)).ToValue(value));
+    public void AddSibling<T>(Key key, T value) =>
+        AddSibling(key, new ObjectFormat<T>(ObjectFormat.TypeOf<T>(this), StringsAsJson).ToValue(value));
+
+    private void RequireAvailable()
+    {
+        if (!IsAvailable)
+        {
+            throw new ToystoreException(MadeUnavailable) { Reason = ToystoreError.Unavailable };
+        }
+    }
 
     // Both require the lock.
     private WriteOutcome Answered(WriteOutcome outcome) =>

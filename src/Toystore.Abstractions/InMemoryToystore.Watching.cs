@@ -18,7 +18,8 @@ public sealed partial class InMemoryToystore
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        options = IsAvailable ? options ?? new WatchOptions() : throw new ToystoreException(MadeUnavailable);
+        RequireAvailable();
+        options ??= new WatchOptions();
         var since = WatchRules.Check(Cluster, prefix.Span, options.Cursor);
         var resets = since is null && (options.IncludesPresentKeys || options.Cursor is not null);
         var watcher = BeginWatch(prefix, since, resets);

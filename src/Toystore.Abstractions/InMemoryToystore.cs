@@ -27,12 +27,30 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
     public JsonSerializerOptions? JsonOptions { get; init; }
 
     /// <inheritdoc/>
+    public bool StringsAsJson { get; init; }
+
+    /// <summary>The size limit of a value, an element or a message, in bytes. 16 MiB by default, as for a node.</summary>
+    public int ValueBytesMax { get; init; } = 16 << 20;
+
+    /// <summary>The largest number of concurrent values of a key. 100 by default, as for a node.</summary>
+    public int SiblingsMax { get; init; } = 100;
+
+    /// <summary>The N of the imitated cluster, which is the highest R or W that a call may ask for. 3 by default.</summary>
+    public int Copies { get; init; } = 3;
+
+    /// <inheritdoc/>
     TimeProvider IHasClock.Clock => _time;
 
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        options ??= new ReadOptions();
+        if ((RequestRules.Check(key, options) ?? CheckQuorum("R", options.R)) is { } problem)
+        {
+            return new(new ReadOutcome.Invalid(problem));
+        }
+
         if (!IsAvailable)
         {
             return new(new ReadOutcome.Unavailable(2, 0, MadeUnavailable));
@@ -44,7 +62,7 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
             return new(new ReadOutcome.Invalid(Presentation.HoldsCollection));
         }
 
-        var values = Presentation.Values(container, options?.Policy ?? policy, Now);
+        var values = Presentation.Values(container, options.Policy ?? policy, Now);
         return new ValueTask<ReadOutcome>(
             values.Length > 0
                 ? new ReadOutcome.Found(values, Token(key, container.Context))
@@ -58,11 +76,11 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
         Value value,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Write(key, options, _ => new Update.Made(value, null), cancellationToken);
+    ) => Write(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
-        Write(key, options, static _ => new Update.Made(null, null), cancellationToken);
+        Write(key, null, options, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> UpdateAsync(
@@ -70,63 +88,19 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
         Update update,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) =>
-        options is { RequestId: not null } or { Context: not null }
-            ? new(
-                new WriteOutcome.Invalid(
-                    "An update takes no request id and no context: it applies to the current value, and sending it twice applies it twice."
-                )
-            )
-            : Write(
-                key,
-                (options ?? new WriteOptions()) with
-                {
-                    Update = update,
-                },
-                values => update.ApplyTo(values.Length == 0 ? null : values[0], _time.GetUtcNow()),
-                cancellationToken
-            );
-
-    /// <inheritdoc/>
-    public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
+    )
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        options ??= new ListOptions();
-        if (options.Limit is < 1 or > ListOptions.LimitMax)
-        {
-            return new(new ListOutcome.Invalid($"A page has 1 to {ListOptions.LimitMax} keys; {options.Limit} were asked for."));
-        }
-
-        if (!IsAvailable)
-        {
-            return new(new ListOutcome.Unavailable(MadeUnavailable));
-        }
-
-        List<Key> keys;
-        lock (_lock)
-        {
-            keys =
-            [
-                .. _containers
-                    .Where(each => each.Key.Span.StartsWith(options.Prefix.Span) && Presentation.Values(each.Value, policy, Now).Length > 0)
-                    .Select(each => each.Key)
-                    .Order(),
-            ];
-        }
-
-        var groups = new KeyGroups(options.Prefix, options.Delimiter);
-        var entries = keys.Select(key => Key.TryCreate(groups.Of(key), out var group) ? group : key).Distinct().ToList();
-        var page = entries.SkipWhile(entry => options.After is { } after && entry.CompareTo(after) <= 0).Take(options.Limit).ToList();
-        var isLast = page.Count == 0 || page[^1] == entries[^1];
-        return new(
-            new ListOutcome.Page([.. page.Where(entry => groups.Of(entry).IsEmpty)], isLast ? default(Key?) : page[^1])
-            {
-                Prefixes = [.. page.Where(entry => !groups.Of(entry).IsEmpty)],
-            }
-        );
+        ArgumentNullException.ThrowIfNull(update);
+        options = (options ?? new WriteOptions()) with { Update = update };
+        return RequestRules.Check(update, options) is { } problem
+            ? new(new WriteOutcome.Invalid(problem))
+            : Write(key, null, options, cancellationToken);
     }
 
     private UnixTime Now => UnixTime.From(_time.GetUtcNow());
+
+    private string? CheckQuorum(string name, int? asked) =>
+        asked < 1 || asked > Copies ? $"{name} = {asked} is not possible. Ask for 1 to {Copies}." : null;
 
     private Container Held(Key key)
     {
@@ -136,15 +110,21 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
         }
     }
 
-    private ValueTask<WriteOutcome> Write(
-        Key key,
-        WriteOptions? options,
-        Func<Value[], Update.Made> make,
-        CancellationToken cancellationToken
-    )
+    private ValueTask<WriteOutcome> Write(Key key, Value? value, WriteOptions? options, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         options ??= new WriteOptions();
+        if ((RequestRules.Check(key, value, options) ?? CheckQuorum("W", options.W)) is { } invalid)
+        {
+            return new(new WriteOutcome.Invalid(invalid));
+        }
+
+        var bytes = RequestRules.BytesOf(value, options.Update);
+        if (bytes > ValueBytesMax)
+        {
+            return new(RequestRules.TooLarge(bytes, ValueBytesMax));
+        }
+
         var since = options.Precondition as Precondition.Unchanged;
         if (!TryRead(key, options.Context, out var seen, out var problem) || !TryRead(key, since?.Since, out var unchanged, out problem))
         {
@@ -155,13 +135,13 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
         {
             return new(
                 IsAvailable
-                    ? Answered(Write(key, options, seen, unchanged, make))
+                    ? Answered(Write(key, value, options, seen, unchanged))
                     : new WriteOutcome.NotDone(NotDoneReason.Unavailable, MadeUnavailable)
             );
         }
     }
 
-    private WriteOutcome Write(Key key, WriteOptions options, VersionVector seen, VersionVector unchanged, Func<Value[], Update.Made> make)
+    private WriteOutcome Write(Key key, Value? given, WriteOptions options, VersionVector seen, VersionVector unchanged)
     {
         var held = _containers.GetValueOrDefault(key, Container.Empty);
         var isLastWrite = (options.Policy ?? policy) == ConflictPolicy.LastWriteWins;
@@ -194,10 +174,16 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
             );
         }
 
-        var (value, result, reason) = make(values);
+        var (value, result, reason) = options.Update?.ApplyTo(values.Length == 0 ? null : values[0], _time.GetUtcNow())
+            ?? new Update.Made(given, null);
         if (options.Update is not null && result is null)
         {
             return new WriteOutcome.NotDone(reason, "This update cannot be applied to the current value.");
+        }
+
+        if (value?.Bytes.Length > ValueBytesMax)
+        {
+            return RequestRules.TooLarge(value.Value.Bytes.Length, ValueBytesMax);
         }
 
         if (result is { IsChanged: false } || (value is null && held.IsEmpty))
@@ -213,6 +199,14 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
             || (options.Context is null && (value is null || (options.Policy ?? policy) == ConflictPolicy.Replace))
                 ? seen.Join(held.Context)
                 : seen;
+        if (!new SiblingLimits(SiblingsMax, SiblingsMax, 4L * ValueBytesMax).Admit(held, replaced, value?.Bytes.Length ?? 0, out _))
+        {
+            return new WriteOutcome.NotDone(
+                NotDoneReason.TooManySiblings,
+                "The key has too many concurrent values. Read them, and write one value with their context."
+            );
+        }
+
         var dot = _clock.Mint(Now);
         var sibling = value is { } written
             ? new Sibling(

@@ -67,7 +67,11 @@ public abstract record CommandOutcome
     }
 
     /// <summary>The command was not run, and will not run later either.</summary>
-    public sealed record NotDone(NotDoneReason Reason, string Detail) : CommandOutcome;
+    public sealed record NotDone(NotDoneReason Reason, string Detail) : CommandOutcome
+    {
+        /// <summary>True if no node could be reached at all.</summary>
+        internal HiddenFlag IsUnreachable { get; init; }
+    }
 
     /// <summary>The command may have run, or may still run. Sending it again may apply it twice.</summary>
     public sealed record Unknown(string Detail) : CommandOutcome;
@@ -80,6 +84,9 @@ public abstract record CommandOutcome
 
         /// <summary>True if the store runs no commands at all.</summary>
         internal bool IsNotOffered { get; init; }
+
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
     }
 
     /// <summary>Returns the failure as that of a write, so that both are reported the same way; null for a reply.</summary>
@@ -97,7 +104,11 @@ public abstract record CommandOutcome
         failure switch
         {
             ElementWriteOutcome.NotDone(var reason, var detail) => new NotDone(reason, detail),
-            ElementWriteOutcome.Invalid invalid => new Invalid(invalid.Problem) { IsWrongType = invalid.IsWrongType },
+            ElementWriteOutcome.Invalid invalid => new Invalid(invalid.Problem)
+            {
+                IsWrongType = invalid.IsWrongType,
+                IsDenied = invalid.IsDenied,
+            },
             ElementWriteOutcome.Unknown(var detail) => new Unknown(detail),
             _ => throw new InvalidOperationException($"No failure: {failure}."),
         };

@@ -10,6 +10,8 @@ public sealed class ObjectChange<T>
     internal TimeSpan? Expiry { get; init; }
 
     internal bool Deletes { get; init; }
+
+    internal bool LeavesNoValue => Deletes || TimeToLive.IsOver(Expiry);
 }
 
 /// <summary>Creates an <see cref="ObjectChange{T}"/>.</summary>
@@ -20,6 +22,6 @@ public static class ObjectChange
     /// <param name="expiry">Its time to live; null to keep the present expiry, <see cref="Timeout.InfiniteTimeSpan"/> to remove it.</param>
     public static ObjectChange<T> Set<T>(T value, TimeSpan? expiry = null) => new() { Value = value, Expiry = expiry };
 
-    /// <summary>Deletes the key.</summary>
+    /// <summary>Deletes the values that the update has read. Fails in a partition if no copy of the key can be reached.</summary>
     public static ObjectChange<T> Delete<T>() => new() { Deletes = true };
 }

@@ -7,28 +7,35 @@ using Toystore.Core;
 namespace Toystore;
 
 /// <summary>
-/// Converts between objects and stored bytes. Strings and bytes are stored as they are, so that other clients read them, and everything
-/// else as JSON. Strings and bytes that were stored as JSON are read too.
+/// Converts between objects and stored bytes. Strings and bytes are stored raw, so that other clients read them, unless the application has
+/// a converter for them. Everything else is JSON. Both forms are read, since releases differ in which one they write.
 /// </summary>
 /// <param name="type">The contract for JSON.</param>
-internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type)
+/// <param name="isJsonOnly">True to write and read nothing but JSON: see <see cref="IToystore.StringsAsJson"/>.</param>
+internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = false)
 {
     private const string Json = "application/json";
     private const string Binary = "application/octet-stream";
 
-    // Null for a type that is stored as JSON.
-    private static string? RawType =>
-        typeof(T) == typeof(string) ? ObjectFormat.PlainText
+    // The content type of the raw form; null if there is none.
+    private string? RawType =>
+        isJsonOnly ? null
+        : typeof(T) == typeof(string) ? ObjectFormat.PlainText
         : typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? Binary
         : null;
 
+    private bool HasCustomConverter => type.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
+
+    private bool WritesRaw => RawType is not null && !HasCustomConverter;
+
     /// <summary>Returns the value that holds an object.</summary>
-    public Value ToValue(T value) => value is null ? new("null"u8.ToArray(), Json) : new(ToBytes(value), RawType ?? Json);
+    public Value ToValue(T value) =>
+        WritesRaw && value is not null ? new(ToBytes(value), RawType) : new(JsonSerializer.SerializeToUtf8Bytes(value, type), Json);
 
     /// <summary>Returns the bytes of an object, for an element or a message, which have no content type.</summary>
     /// <exception cref="ArgumentNullException">The object is a string or an array, and null.</exception>
     public ReadOnlyMemory<byte> ToBytes(T value) =>
-        RawType is null
+        !WritesRaw
             ? JsonSerializer.SerializeToUtf8Bytes(value, type)
             : value switch
             {
@@ -48,20 +55,61 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type)
         : merge is null ? FromValue(key, values[^1])
         : values.Select(value => FromValue(key, value)!).Aggregate(merge);
 
+    /// <summary>Returns the object of one value.</summary>
+    /// <exception cref="ToystoreException">The value is not such an object.</exception>
+    public T? FromValue(Key key, Value value)
+    {
+        // HTTP reports a missing content type as binary, so the two have to mean the same.
+        var contentType = value.ContentType ?? Binary;
+        try
+        {
+            return contentType == RawType ? Raw(value.Bytes) : JsonSerializer.Deserialize(value.Bytes.Span, type);
+        }
+        catch (JsonException) when (WritesRaw || (contentType != Json && MayBeRaw(value.Bytes)))
+        {
+            return Raw(value.Bytes);
+        }
+        catch (JsonException) when (!isJsonOnly && RawType is null && TryFromQuoted(value.Bytes.Span, contentType, out var found))
+        {
+            return found;
+        }
+        catch (JsonException problem)
+        {
+            throw new ToystoreException(
+                $"The value of {key} is not a {typeof(T).Name} in JSON ({contentType}, {value.Bytes.Length} {(value.Bytes.Length == 1 ? "byte" : "bytes")}). Read it with GetStringAsync, or as bytes with GetAsync(key).",
+                innerException: problem
+            )
+            {
+                Reason = ToystoreError.WrongType,
+                Key = key,
+                UnreadableBytes = value.Bytes,
+            };
+        }
+    }
+
     /// <summary>Returns the object of an element or a message. <paramref name="name"/>: the key or the channel, for errors.</summary>
     /// <exception cref="ToystoreException">The bytes are not such an object.</exception>
     public T FromBytes(object name, ReadOnlyMemory<byte> bytes)
     {
         try
         {
-            return RawType is null ? JsonSerializer.Deserialize(bytes.Span, type)! : Raw(bytes);
+            return WritesRaw ? Raw(bytes) : JsonSerializer.Deserialize(bytes.Span, type)!;
+        }
+        catch (JsonException) when (MayBeRaw(bytes))
+        {
+            return Raw(bytes);
         }
         catch (JsonException problem)
         {
             throw new ToystoreException(
                 $"{name} has something that is not a {typeof(T).Name} in JSON. Read it as a string.",
                 innerException: problem
-            );
+            )
+            {
+                Reason = ToystoreError.WrongType,
+                Key = name as Key?,
+                UnreadableBytes = bytes,
+            };
         }
     }
 
@@ -72,10 +120,24 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type)
             : (object)bytes
         );
 
-    // A program may store a string or bytes, and read them as a type that JSON writes as a string, such as Guid.
-    private bool TryFromQuoted(Value value, out T? found)
+    // A JSON string that the converter rejects is an error: returning it raw would pass off ciphertext as the value.
+    private bool MayBeRaw(ReadOnlyMemory<byte> bytes) => RawType is not null && bytes.Span is not [(byte)'"', .., (byte)'"'];
+
+    // A program may store a string or bytes, and read them as a type that JSON writes as a string, such as Guid or Memory<byte>.
+    private bool TryFromQuoted(ReadOnlySpan<byte> bytes, string contentType, out T? found)
     {
-        var text = value.ContentType == Binary ? Convert.ToBase64String(value.Bytes.Span) : Encoding.UTF8.GetString(value.Bytes.Span);
+        found = default;
+        var text = contentType switch
+        {
+            ObjectFormat.PlainText => Encoding.UTF8.GetString(bytes),
+            Binary when typeof(T) == typeof(Memory<byte>) || HasCustomConverter => Convert.ToBase64String(bytes),
+            _ => null,
+        };
+        if (text is null)
+        {
+            return false;
+        }
+
         try
         {
             found = JsonSerializer.Deserialize($"\"{JsonEncodedText.Encode(text)}\"", type);
@@ -83,33 +145,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type)
         }
         catch (JsonException)
         {
-            found = default;
             return false;
-        }
-    }
-
-    private T? FromValue(Key key, Value value)
-    {
-        try
-        {
-            return RawType is not null && value.ContentType == RawType
-                ? Raw(value.Bytes)
-                : JsonSerializer.Deserialize(value.Bytes.Span, type);
-        }
-        catch (JsonException) when (RawType is not null)
-        {
-            return Raw(value.Bytes);
-        }
-        catch (JsonException) when (value.ContentType is ObjectFormat.PlainText or Binary && TryFromQuoted(value, out var found))
-        {
-            return found;
-        }
-        catch (JsonException problem)
-        {
-            throw new ToystoreException(
-                $"The value of {key} is not a {typeof(T).Name} in JSON ({value.ContentType ?? "no content type"}, {value.Bytes.Length} {(value.Bytes.Length == 1 ? "byte" : "bytes")}). Read it with GetStringAsync, or as bytes with GetAsync(key).",
-                innerException: problem
-            );
         }
     }
 }

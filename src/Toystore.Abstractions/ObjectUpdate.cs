@@ -17,13 +17,13 @@ internal sealed class ObjectUpdate<T>(
     Func<T, T, T>? merge,
     ReadOptions? readOptions,
     WriteOptions? writeOptions,
-    TimeProvider time
+    TimeProvider time,
+    Random? random = null
 )
 {
     private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
 
-    private readonly ObjectFormat<T> _format = new(type);
+    private readonly ObjectFormat<T> _format = new(type, store.StringsAsJson);
 
     private readonly ReadOptions _read = readOptions?.Policy is null or ConflictPolicy.Siblings
         ? (readOptions ?? new()) with
@@ -54,10 +54,22 @@ internal sealed class ObjectUpdate<T>(
     /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown.</exception>
     public async ValueTask<T?> ApplyAsync(Func<T?, ObjectChange<T>> change, CancellationToken cancellationToken)
     {
-        for (var began = time.GetTimestamp(); ; )
+        var backoff = new ConflictBackoff(RetryFor, time, random);
+        while (true)
         {
             var (values, context, hasQuorum) = await ReadAsync(cancellationToken);
             var changed = change(_format.FromValues(key, values, merge));
+            if (changed.LeavesNoValue && values.Count == 0 && !hasQuorum)
+            {
+                throw new ToystoreException(
+                    $"{key} was not deleted: too few of its owners can be reached. Try again when more nodes are up."
+                )
+                {
+                    Reason = ToystoreError.Unavailable,
+                    Key = key,
+                };
+            }
+
             if (changed.Deletes && values.Count == 0)
             {
                 return default;
@@ -72,15 +84,16 @@ internal sealed class ObjectUpdate<T>(
                 (outcome, mayBeDone) = await PutAsync(value, options with { Precondition = unchanged }, cancellationToken);
 
                 // After an unknown outcome, starting again could apply the change twice.
-                var isOverloaded = outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Overloaded };
-                if ((isOverloaded || outcome is WriteOutcome.PreconditionFailed) && !mayBeDone && time.GetElapsedTime(began) <= RetryFor)
+                var isContended = outcome is WriteOutcome.PreconditionFailed or WriteOutcome.NotDone { Reason: NotDoneReason.Overloaded };
+                if (isContended && !mayBeDone && await backoff.TryWaitAsync(cancellationToken))
                 {
-                    await Task.Delay(isOverloaded ? OverloadPause : TimeSpan.Zero, time, cancellationToken);
                     continue;
                 }
             }
 
-            if (merge is not null && outcome is not (WriteOutcome.Done or WriteOutcome.Invalid))
+            // After a conflict the values that were read are already replaced, so deleting them would remove nothing.
+            var wouldRemoveNothing = changed.LeavesNoValue && outcome is WriteOutcome.PreconditionFailed;
+            if (merge is not null && !wouldRemoveNothing && outcome is not (WriteOutcome.Done or WriteOutcome.Invalid))
             {
                 (outcome, var siblingMayBeDone) = await PutAsync(value, options, cancellationToken);
                 mayBeDone |= siblingMayBeDone;
@@ -92,13 +105,15 @@ internal sealed class ObjectUpdate<T>(
                         $"It is not known yet whether {key} was changed. Read it before you change it again.",
                         mayBeDone: true
                     )
+                    {
+                        Key = key,
+                    }
                 : throw ToystoreException.Of(key, outcome!);
         }
     }
 
     private DateTimeOffset? ExpiryOf(ObjectChange<T> change, IReadOnlyList<Value> values) =>
-        change.Expiry == Timeout.InfiniteTimeSpan ? null
-        : change.Expiry is not null ? IHasClock.EndOf(store, change.Expiry)
+        change.Expiry is not null ? TimeToLive.EndOf(store, change.Expiry)
         : values is [.., var last] ? last.ExpiresAt
         : null;
 

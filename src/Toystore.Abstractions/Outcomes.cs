@@ -36,6 +36,9 @@ public abstract record ReadOutcome
     {
         private readonly HiddenFlag _isTransient;
 
+        /// <summary>The detail, with the number of answers if owners were asked.</summary>
+        internal string Explanation => Needed == 0 ? Detail : $"{Got} of {Needed} owners answered. {Detail}";
+
         /// <inheritdoc cref="WriteOutcome.NotDone.IsTransient"/>
         internal bool IsTransient
         {
@@ -52,6 +55,9 @@ public abstract record ReadOutcome
     {
         /// <summary>True if the key holds a collection, which has no single value: see <see cref="IToystore.GetElementsAsync"/>.</summary>
         public bool IsCollection => Problem == Presentation.HoldsCollection;
+
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
     }
 }
 
@@ -119,6 +125,9 @@ public abstract record WriteOutcome
 
         /// <summary>True if the key holds a collection, which has no single value to update.</summary>
         public bool IsCollection => Problem == Presentation.HoldsCollection;
+
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
     }
 }
 
@@ -193,5 +202,9 @@ public abstract record ListOutcome
     public sealed record Overloaded(TimeSpan RetryAfter) : ListOutcome;
 
     /// <summary>The request is invalid; <paramref name="Problem"/> says why, and what would be valid.</summary>
-    public sealed record Invalid(string Problem) : ListOutcome;
+    public sealed record Invalid(string Problem) : ListOutcome
+    {
+        /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
+        internal HiddenFlag IsDenied { get; init; }
+    }
 }

@@ -76,7 +76,8 @@ public sealed class Subscription<T> : IAsyncEnumerable<T>, IAsyncDisposable
         (_events, _channel, _format) = (store.ListenAsync(channel, _ending.Token).GetAsyncEnumerator(_ending.Token), channel, format);
 
     /// <inheritdoc/>
-    /// <exception cref="ToystoreException">A message is not such an object, or the store has ended the subscription.</exception>
+    /// <exception cref="ToystoreException">The store has ended the subscription, or a message is not such an object. After such a
+    /// message, enumerate again to get the next one.</exception>
     public async IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
         while (await NextAsync(cancellationToken) is { } happened)

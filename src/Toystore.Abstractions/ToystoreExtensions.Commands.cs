@@ -39,17 +39,5 @@ public static partial class ToystoreExtensions
     ) => Require(command.Key, await store.ExecuteAsync(command, cancellationToken));
 
     private static CommandOutcome Require(Key key, CommandOutcome outcome) =>
-        outcome switch
-        {
-            CommandOutcome.NotDone(_, var detail) => throw new ToystoreException($"The operation on {key} was not done. {detail}"),
-            CommandOutcome.Unknown(var detail) => throw new ToystoreException(
-                $"The operation on {key} may have been done. {detail} Read the key before you repeat it.",
-                mayBeDone: true
-            ),
-            CommandOutcome.Invalid { IsWrongType: true } => throw new ToystoreException(
-                $"{key} holds another type than this operation needs. Use another key, or delete this one."
-            ),
-            CommandOutcome.Invalid(var problem) => throw new ToystoreException($"The operation on {key} is invalid: {problem}"),
-            _ => outcome,
-        };
+        outcome.AsFailure() is null ? outcome : throw ToystoreException.Of(key, outcome);
 }

@@ -31,7 +31,7 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken = default
     )
     {
-        var (found, format) = (new Dictionary<string, T>(StringComparer.Ordinal), new ObjectFormat<T>(type));
+        var (found, format) = (new Dictionary<string, T>(StringComparer.Ordinal), new ObjectFormat<T>(type, store.StringsAsJson));
         foreach (var some in keys.Distinct().Chunk(KeysAtOnce))
         {
             var reads = some.Select(key => ReadValuesAsync(store, key, merge is null ? LastRead : AllValues, cancellationToken).AsTask());
@@ -65,7 +65,7 @@ public static partial class ToystoreExtensions
     )
     {
         // Bad input fails before anything is written. Of two objects for one key the later one counts.
-        var (all, format) = (new Dictionary<Key, Value>(), new ObjectFormat<T>(type));
+        var (all, format) = (new Dictionary<Key, Value>(), new ObjectFormat<T>(type, store.StringsAsJson));
         foreach (var (key, value) in values)
         {
             all[key] = format.ToValue(value);
@@ -80,7 +80,11 @@ public static partial class ToystoreExtensions
         }
         catch (ToystoreException problem) when (all.Count > 1)
         {
-            throw new ToystoreException($"{problem.Message} Other keys may have been written.", mayBeDone: true, problem);
+            throw new ToystoreException($"{problem.Message} Other keys may have been written.", mayBeDone: true, problem)
+            {
+                Reason = problem.Reason,
+                Key = problem.Key,
+            };
         }
     }
 }

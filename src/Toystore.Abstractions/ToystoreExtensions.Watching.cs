@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using Toystore.Core;
 
 namespace Toystore;
 
@@ -17,14 +18,18 @@ public static partial class ToystoreExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store.WatchAsync(Encoding.UTF8.GetBytes(prefix), options, cancellationToken);
+
+        // The store itself refuses a prefix that is too long.
+        var bytes = Encoding.UTF8.GetByteCount(prefix) > Key.BytesMax ? Encoding.UTF8.GetBytes(prefix) : BytesOfPrefix(prefix);
+        return store.WatchAsync(bytes, options, cancellationToken);
     }
 
     /// <summary>
     /// Watches objects that are stored as JSON: a written value is reported as <see cref="WatchEvent.Written{T}"/>. Concurrent values are
-    /// merged with <paramref name="merge"/>; without it the last of them counts.
+    /// merged with <paramref name="merge"/>; without it the last of them counts. A collection, or a value that is not such an object, is
+    /// reported as a plain <see cref="WatchEvent.Written"/>.
     /// </summary>
-    /// <exception cref="ToystoreException">As for <see cref="IToystore.WatchAsync"/>, or a value is not such an object.</exception>
+    /// <exception cref="ToystoreException">As for <see cref="IToystore.WatchAsync"/>.</exception>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     [OverloadResolutionPriority(1)] // new() for the options fits the JsonTypeInfo of the other overload too
@@ -46,11 +51,29 @@ public static partial class ToystoreExtensions
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        var format = new ObjectFormat<T>(type, store.StringsAsJson);
         await foreach (var change in store.WatchAsync(prefix, (options ?? new()) with { IncludesValues = true }, cancellationToken))
         {
-            yield return change is WatchEvent.Written { IsCollection: false } written
-                ? new WatchEvent.Written<T>(written.Key, new ObjectFormat<T>(type).FromValues(written.Key, written.Values, merge)!)
-                : change;
+            yield return change is WatchEvent.Written { Values.Count: > 0 } written ? Deserialize(written, format, merge) : change;
         }
+    }
+
+    private static WatchEvent Deserialize<T>(WatchEvent.Written written, ObjectFormat<T> format, Func<T, T, T>? merge)
+    {
+        List<T> objects;
+        try
+        {
+            var values = merge is null ? written.Values.TakeLast(1) : written.Values;
+            objects = [.. values.Select(value => format.FromValue(written.Key, value)!)];
+        }
+        catch (Exception problem) when (problem is not OutOfMemoryException) // converters and constructors may throw anything
+        {
+            return written;
+        }
+
+        return new WatchEvent.Written<T>(written.Key, merge is null ? objects[0] : objects.Aggregate(merge))
+        {
+            ExpiresAt = written.ExpiresAt,
+        };
     }
 }

@@ -70,7 +70,11 @@ public static partial class ToystoreExtensions
     {
         var usual = merge is null ? LastRead : AllValues;
         var options = readOptions is null ? usual : readOptions with { Policy = readOptions.Policy ?? usual.Policy };
-        return new ObjectFormat<T>(type).FromValues(key, await ReadValuesAsync(store, key, options, cancellationToken), merge);
+        return new ObjectFormat<T>(type, store.StringsAsJson).FromValues(
+            key,
+            await ReadValuesAsync(store, key, options, cancellationToken),
+            merge
+        );
     }
 
     /// <summary>Returns a string; null if the key has no value.</summary>
@@ -113,11 +117,12 @@ public static partial class ToystoreExtensions
         JsonTypeInfo<T> type,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteLastAsync(store, key, new ObjectFormat<T>(type).ToValue(value), expiry, cancellationToken);
+    ) => WriteLastAsync(store, key, new ObjectFormat<T>(type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
 
     /// <summary>
     /// Stores a string, in place of any present value. The string never expires unless <paramref name="expiry"/> is given.
     /// </summary>
+    /// <remarks>Like <see cref="GetStringAsync"/>, this uses no serializer. For a converter, call <c>SetAsync&lt;string&gt;</c>.</remarks>
     /// <exception cref="ToystoreException">The string was not written, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
     public static ValueTask SetAsync(
@@ -151,20 +156,13 @@ public static partial class ToystoreExtensions
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var options = new ListOptions { Prefix = prefix is "" ? default : Key.From(prefix).Memory };
+        var options = new ListOptions { Prefix = BytesOfPrefix(prefix) };
         for (Key? next = null; ; )
         {
             var page = await store.ListAsync(options with { After = next }, cancellationToken) switch
             {
                 ListOutcome.Page listed => listed,
-                ListOutcome.Unavailable(var detail) => throw new ToystoreException(
-                    $"The keys could not be listed: {detail} Try again in a moment."
-                ),
-                ListOutcome.Overloaded => throw new ToystoreException(
-                    "The keys could not be listed: the cluster is overloaded. Try again in a moment."
-                ),
-                ListOutcome.Invalid(var problem) => throw new ToystoreException(problem),
-                var other => throw new InvalidOperationException($"An unknown outcome: {other}."),
+                var failure => throw ToystoreException.Of(failure),
             };
             foreach (var key in page.Keys)
             {
@@ -186,6 +184,13 @@ public static partial class ToystoreExtensions
         return new WithJson(store, options);
     }
 
+    /// <summary>Returns a store with <see cref="IToystore.StringsAsJson"/> turned on.</summary>
+    public static IToystore WithStringsAsJson(this IToystore store)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        return new WithJsonStrings(store);
+    }
+
     private static async ValueTask<IReadOnlyList<Value>> ReadValuesAsync(
         IToystore store,
         Key key,
@@ -199,6 +204,8 @@ public static partial class ToystoreExtensions
             var outcome => throw ToystoreException.Of(key, outcome),
         };
 
+    private static ReadOnlyMemory<byte> BytesOfPrefix(string prefix) => prefix is "" ? default : Key.From(prefix).Memory;
+
     private static async ValueTask WriteLastAsync(
         IToystore store,
         Key key,
@@ -207,7 +214,7 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken
     )
     {
-        var outcome = await store.PutAsync(key, value with { ExpiresAt = IHasClock.EndOf(store, expiry) }, LastWrite, cancellationToken);
+        var outcome = await store.PutAsync(key, value with { ExpiresAt = TimeToLive.EndOf(store, expiry) }, LastWrite, cancellationToken);
         if (outcome is not WriteOutcome.Done)
         {
             throw ToystoreException.Of(key, outcome);
@@ -217,5 +224,10 @@ public static partial class ToystoreExtensions
     private sealed class WithJson(IToystore store, JsonSerializerOptions options) : DelegatingToystore(store)
     {
         public override JsonSerializerOptions JsonOptions => options;
+    }
+
+    private sealed class WithJsonStrings(IToystore store) : DelegatingToystore(store)
+    {
+        public override bool StringsAsJson => true;
     }
 }

@@ -13,9 +13,14 @@ public sealed class ToystoreJsonOptions
     /// <summary>The options with which objects are serialized; null for <see cref="JsonSerializerOptions.Web"/>.</summary>
     public JsonSerializerOptions? SerializerOptions { get; set; }
 
+    /// <summary>True to turn on <see cref="IToystore.StringsAsJson"/>, to share keys with programs built for level 5.</summary>
+    public bool StringsAsJson { get; set; }
+
     /// <summary>Returns a store with the application's options, if it has any.</summary>
-    internal static IToystore ApplyTo(IToystore store, IServiceProvider services) =>
-        services.GetService<IOptions<ToystoreJsonOptions>>()?.Value.SerializerOptions is { } options
-            ? store.WithJsonOptions(options)
-            : store;
+    internal static IToystore ApplyTo(IToystore store, IServiceProvider services)
+    {
+        var options = services.GetService<IOptions<ToystoreJsonOptions>>()?.Value;
+        store = options?.SerializerOptions is { } serializer ? store.WithJsonOptions(serializer) : store;
+        return options is { StringsAsJson: true } ? store.WithStringsAsJson() : store;
+    }
 }

@@ -9,8 +9,7 @@ public sealed class ToystoreCacheException(string message) : Exception(message)
         new(
             outcome switch
             {
-                ReadOutcome.Unavailable unavailable =>
-                    $"The cluster could not read the entry: {unavailable.Got} of {unavailable.Needed} owners answered. {unavailable.Detail}",
+                ReadOutcome.Unavailable unavailable => $"The cluster could not read the entry. {unavailable.Explanation}",
                 ReadOutcome.Overloaded => "The entry could not be read: the cluster is overloaded. Try again in a moment.",
                 ReadOutcome.Invalid invalid => $"The cluster refused the read: {invalid.Problem}",
                 _ => $"The cluster answered {outcome}.",
@@ -22,8 +21,7 @@ public sealed class ToystoreCacheException(string message) : Exception(message)
             outcome switch
             {
                 WriteOutcome.NotDone notDone => $"The cluster did not write the entry ({notDone.Reason}). {notDone.Detail}",
-                WriteOutcome.Unknown unknown =>
-                    $"Only {unknown.Got} of {unknown.Needed} owners confirmed the write, so the entry may or may not appear. {unknown.Detail}",
+                WriteOutcome.Unknown unknown => $"The write was not confirmed, so the entry may or may not appear. {unknown.Detail}",
                 WriteOutcome.Invalid invalid => $"The cluster refused the write: {invalid.Problem}",
                 _ => $"The cluster answered {outcome}.",
             }

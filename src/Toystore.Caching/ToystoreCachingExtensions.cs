@@ -46,7 +46,14 @@ public static class ToystoreCachingExtensions
             )
             .ValidateOnStart();
         services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton<ToystoreDistributedCache>();
+        services.TryAddSingleton(static provider => new ToystoreDistributedCache(
+            provider.GetRequiredService<IToystore>(),
+            provider.GetRequiredService<IOptions<ToystoreCacheOptions>>(),
+            provider.GetRequiredService<TimeProvider>()
+        )
+        {
+            Logger = provider.GetService<ILogger<ToystoreDistributedCache>>(),
+        });
         services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<ToystoreDistributedCache>());
         services.TryAddSingleton<IBufferDistributedCache>(static provider => provider.GetRequiredService<ToystoreDistributedCache>());
         return services;

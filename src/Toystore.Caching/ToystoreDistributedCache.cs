@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -27,14 +28,19 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
         Durability = options.Value.Durability,
     };
 
+    private long _nextWarningTicks;
+
+    /// <summary>The logger for renewals that fail during a read; null for none.</summary>
+    internal ILogger? Logger { get; init; }
+
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        await ReadAsync(key, token) is { } bytes ? bytes.ToArray() : null;
+        await ReadAsync(key, mustRenew: false, token) is { } bytes ? bytes.ToArray() : null;
 
     /// <inheritdoc/>
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
-        if (await ReadAsync(key, token) is not { } bytes)
+        if (await ReadAsync(key, mustRenew: false, token) is not { } bytes)
         {
             return false;
         }
@@ -69,7 +75,8 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
     }
 
     /// <inheritdoc/>
-    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, token);
+    /// <exception cref="ToystoreCacheException">The entry could not be read, or its expiration could not be renewed.</exception>
+    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, mustRenew: true, token);
 
     /// <inheritdoc/>
     public async Task RemoveAsync(string key, CancellationToken token = default)
@@ -121,7 +128,7 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, CancellationToken cancellationToken)
+    private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, bool mustRenew, CancellationToken cancellationToken)
     {
         var place = PlaceOf(key);
         var outcome = await store.GetAsync(place, _read, cancellationToken);
@@ -139,12 +146,28 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
 
         if (entry.Renews(value.ExpiresAt, now) is { } end)
         {
-            // One atomic step at an owner, so that it cannot bring back a value that is being replaced. If it fails, the next use tries
-            // again.
-            _ = await store.UpdateAsync(place, new Update.Expire(end) { Rule = ExpireRule.IfLater }, _write, cancellationToken);
+            // The renewal is atomic, so it needs a majority. A plain write would not, but could bring back a session after its logout.
+            var renewal = await store.UpdateAsync(place, new Update.Expire(end) { Rule = ExpireRule.IfLater }, _write, cancellationToken);
+            if (mustRenew)
+            {
+                Demand(renewal);
+            }
+            else if (renewal is not WriteOutcome.Done)
+            {
+                WarnOnceAMinute(renewal, now);
+            }
         }
 
         return bytes;
+    }
+
+    private void WarnOnceAMinute(WriteOutcome renewal, DateTimeOffset now)
+    {
+        if (now.UtcTicks >= Volatile.Read(ref _nextWarningTicks))
+        {
+            Volatile.Write(ref _nextWarningTicks, now.UtcTicks + TimeSpan.TicksPerMinute);
+            Logger?.CannotRenew(ToystoreCacheException.Of(renewal));
+        }
     }
 
     private Key PlaceOf(string key)

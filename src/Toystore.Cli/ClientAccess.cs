@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Net.Security;
-using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Toystore.Cli.Serve;
 using Toystore.Client;
 using Toystore.Node.Peers;
@@ -65,15 +63,9 @@ internal sealed class ClientAccess(Func<string, string?> environment)
 
     private SslClientAuthenticationOptions Tls(string? authority, string? certificate)
     {
-        var tls = new SslClientAuthenticationOptions();
-        if (authority is not null)
-        {
-            var trusted = Read(_authority, authority, static file => TrustedAuthorities.Read(file, TimeProvider.System));
-            tls.CertificateChainPolicy = trusted.Policy();
-            tls.CertificateChainPolicy.VerificationTimeIgnored = true; // a verb may run for days, and nodes renew their certificates
-            tls.RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(trusted.Flaws(chain, errors), errors);
-        }
-
+        var tls = authority is null
+            ? new SslClientAuthenticationOptions()
+            : Read(_authority, authority, static file => TrustedAuthorities.Read(file, TimeProvider.System)).ClientOptions(_authority.Name);
         if (certificate is not null)
         {
             tls.ClientCertificateContext = Read(_certificate, certificate, static file => PemFile.ReadWithKey(file, file));
@@ -81,14 +73,6 @@ internal sealed class ClientAccess(Func<string, string?> environment)
 
         return tls;
     }
-
-    // Throws instead of returning false, after which .NET would only report that a callback has rejected the certificate.
-    private bool Verify(X509ChainStatusFlags flaws, SslPolicyErrors errors) =>
-        flaws != X509ChainStatusFlags.NoError
-            ? throw new AuthenticationException($"its certificate {TrustedAuthorities.Describe(flaws, _authority.Name, "serverAuth")}")
-        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-            ? throw new AuthenticationException($"its certificate is for another host: {SslPolicyErrors.RemoteCertificateNameMismatch}")
-        : true;
 
     private static T Read<T>(Option<string?> option, string file, Func<string, T> read)
     {

@@ -29,10 +29,11 @@ internal sealed record Answer(HttpStatusCode Status, HttpResponseHeaders Headers
     /// <summary>True if a Toystore node wrote the answer, and not a proxy or another server at its address.</summary>
     public bool IsOurs => Problem.Name.Length > 0 || Context is not null;
 
+    /// <summary>True if the credentials are missing or wrong, or the user lacks the right.</summary>
+    public bool IsDenied => Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+
     /// <summary>True if the node has rejected the client's credentials, its rights or the way it connects. A retry does not help.</summary>
-    public bool IsRejection =>
-        Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.MisdirectedRequest
-        || Problem.Name == "bad-request";
+    public bool IsRejection => IsDenied || Status is HttpStatusCode.MisdirectedRequest || Problem.Name == "bad-request";
 
     /// <summary>The delay before a retry that the server asks for; 1 s if it names none.</summary>
     public TimeSpan RetryAfter => Headers.RetryAfter?.Delta is { } delta && delta > TimeSpan.Zero ? delta : TimeSpan.FromSeconds(1);

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Toystore.Client;
 
@@ -21,18 +20,15 @@ internal static class ClientTls
             throw new ArgumentException("A CA needs https:// for all nodes, and cannot be combined with the option Tls.", nameof(options));
         }
 
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(file);
+            var tls = TrustedAuthorities.Read(file, TimeProvider.System).ClientOptions(file);
+            tls.CertificateChainPolicy!.DisableCertificateDownloads = false; // as .NET's default is, for nodes that send no intermediates
+            return tls;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new ArgumentException($"The CA file {file} cannot be read: {problem.Message}", nameof(options), problem);
         }
-
-        return policy.CustomTrustStore.Count > 0
-            ? new SslClientAuthenticationOptions { CertificateChainPolicy = policy }
-            : throw new ArgumentException($"The CA file {file} has no certificate in PEM format.", nameof(options));
     }
 }

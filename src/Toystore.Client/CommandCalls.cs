@@ -17,20 +17,22 @@ internal static class CommandCalls
     public static bool OnlyReads(KeyCommand command) => Reads.Contains(command.Name);
 
     /// <summary>True for the commands on one key that may wait for an element.</summary>
-    public static bool MayBlock(KeyCommand command) => command.Name.ToUpperInvariant() is "BLPOP" or "BRPOP" or "BZPOPMIN" or "BZPOPMAX";
+    public static bool MayBlock(KeyCommand command) =>
+        command.Name.ToUpperInvariant() is "BLPOP" or "BRPOP" or "BLMOVE" or "BZPOPMIN" or "BZPOPMAX";
 
     /// <summary>Creates the request for a command, with a body of <see cref="CommandJson"/>.</summary>
-    public static HttpRequestMessage Execute(Uri node, ReadOnlyMemory<byte> body) => Post(node, "/v1/commands", body, "application/json");
+    public static HttpRequestMessage Execute(Uri node, ReadOnlyMemory<byte> body, int announcedBytesMin) =>
+        Post(node, "/v1/commands", body, "application/json", announcedBytesMin);
 
     /// <summary>Creates the request that publishes a message.</summary>
-    public static HttpRequestMessage Publish(Uri node, byte[] channel, ReadOnlyMemory<byte> message) =>
-        Post(node, TargetOf(channel), message, "application/octet-stream");
+    public static HttpRequestMessage Publish(Uri node, byte[] channel, ReadOnlyMemory<byte> message, int announcedBytesMin) =>
+        Post(node, TargetOf(channel), message, "application/octet-stream", announcedBytesMin);
 
     /// <summary>Creates the request that subscribes to a channel.</summary>
     public static HttpRequestMessage Listen(Uri node, byte[] channel)
     {
         var request = Requests.To(node, HttpMethod.Get, TargetOf(channel));
-        request.Headers.Accept.ParseAdd(Sent.Streaming.MediaType);
+        request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
         return request;
     }
 
@@ -46,6 +48,7 @@ internal static class CommandCalls
             {
                 IsNotOffered = true,
             },
+            Sent.Nowhere(var detail) => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail) { IsUnreachable = new(true) },
             Sent.Lost(var detail) when onlyReads => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail),
             _ => CommandOutcome.OfFailure(ElementCalls.OfWrite(sent)),
         };
@@ -56,20 +59,17 @@ internal static class CommandCalls
         OutcomeOf(sent, onlyReads: false) switch
         {
             CommandOutcome.Number(var receivers) => receivers,
-            CommandOutcome.NotDone(_, var detail) => throw new ToystoreException($"The message was not sent. {detail}"),
-            CommandOutcome.Invalid(var problem) => throw new ToystoreException(problem),
-            var other => throw new ToystoreException(
-                $"The message may have been sent. {(other as CommandOutcome.Unknown)?.Detail}",
-                mayBeDone: true
-            ),
+            var failure when failure.AsFailure() is not null => throw ToystoreException.Of("Publishing the message", key: default, failure),
+            _ => throw new ToystoreException("The answer is not a number of subscribers: check the address.", mayBeDone: true),
         };
 
     private static string TargetOf(byte[] channel) => "/v1/channels/" + KeyPath.Encode(channel);
 
-    private static HttpRequestMessage Post(Uri node, string target, ReadOnlyMemory<byte> body, string type)
+    private static HttpRequestMessage Post(Uri node, string target, ReadOnlyMemory<byte> body, string type, int announcedBytesMin)
     {
         var request = Requests.To(node, HttpMethod.Post, target);
         request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(type) } };
+        request.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
         return request;
     }
 }

@@ -51,7 +51,7 @@ internal static class ElementCalls
             {
                 ReadOutcome.Unavailable(_, _, var detail) => new ElementReadOutcome.Unavailable(detail),
                 ReadOutcome.Overloaded(var retryAfter) => new ElementReadOutcome.Overloaded(retryAfter),
-                ReadOutcome.Invalid(var problem) => new ElementReadOutcome.Invalid(problem),
+                ReadOutcome.Invalid invalid => new ElementReadOutcome.Invalid(invalid.Problem) { IsDenied = invalid.IsDenied },
                 _ => new ElementReadOutcome.Invalid("The answer is not a page of elements: check the address."),
             },
         };
@@ -69,7 +69,7 @@ internal static class ElementCalls
             _ => Replies.Write(sent) switch
             {
                 WriteOutcome.NotDone(var reason, var detail) => new ElementWriteOutcome.NotDone(reason, detail),
-                WriteOutcome.Invalid(var problem) => new ElementWriteOutcome.Invalid(problem),
+                WriteOutcome.Invalid invalid => new ElementWriteOutcome.Invalid(invalid.Problem) { IsDenied = invalid.IsDenied },
                 WriteOutcome.Unknown(_, _, var detail) => new ElementWriteOutcome.Unknown(detail),
                 _ => new ElementWriteOutcome.Unknown("The answer does not match a write of elements: check the address."),
             },

@@ -21,6 +21,9 @@ internal abstract record Sent
     {
         /// <summary>The media type of such a stream.</summary>
         public const string MediaType = "text/event-stream";
+
+        /// <summary>The types that a request for a stream accepts. Unlike a browser, the client can read why it was refused.</summary>
+        public const string Accept = MediaType + ", application/problem+json";
     }
 
     /// <summary>No node accepted a connection: nothing has happened.</summary>

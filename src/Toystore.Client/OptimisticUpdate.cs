@@ -8,31 +8,36 @@ namespace Toystore.Client;
 /// </summary>
 internal static class OptimisticUpdate
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(2);
 
     public static async ValueTask<WriteOutcome> RunAsync(
         IToystore store,
         Key key,
         Update update,
         WriteOptions options,
-        TimeProvider time,
+        ToystoreHttpOptions client,
         CancellationToken cancellationToken
     )
     {
-        if (options is { RequestId: not null } or { Context: not null } or { Precondition: Precondition.Unchanged })
+        if (RequestRules.Check(update, options) is { } mistake)
         {
-            return new WriteOutcome.Invalid(
-                "An update takes no request id and no context: it applies to the current value, and sending it twice applies it twice."
-            );
+            return new WriteOutcome.Invalid(mistake);
         }
 
+        if (RequestRules.BytesOf(null, update) > client.AnswerBytesMax)
+        {
+            return new WriteOutcome.NotDone(NotDoneReason.TooLarge, $"The value would have more than {client.AnswerBytesMax} bytes.");
+        }
+
+        var time = client.TimeProvider;
+        var expected = options.Precondition as Precondition.Unchanged;
         var reads = new ReadOptions
         {
             Policy = options.Policy,
             Timeout = options.Timeout,
             Sloppy = false,
         };
-        var began = time.GetTimestamp();
+        var backoff = new ConflictBackoff(options.Timeout ?? RetryFor, time);
         while (true)
         {
             var read = await store.GetAsync(key, reads, cancellationToken);
@@ -46,7 +51,7 @@ internal static class OptimisticUpdate
             {
                 return read switch
                 {
-                    ReadOutcome.Invalid invalid => new WriteOutcome.Invalid(invalid.Problem),
+                    ReadOutcome.Invalid invalid => new WriteOutcome.Invalid(invalid.Problem) { IsDenied = invalid.IsDenied },
                     ReadOutcome.Unavailable unavailable => new WriteOutcome.NotDone(NotDoneReason.Unavailable, unavailable.Detail),
                     _ => new WriteOutcome.NotDone(NotDoneReason.Overloaded, "The value could not be read: the cluster is overloaded."),
                 };
@@ -62,7 +67,7 @@ internal static class OptimisticUpdate
 
             if (
                 (options.Precondition is Precondition.Absent && values.Count > 0)
-                || (options.Precondition is Precondition.Present && values.Count == 0)
+                || (options.Precondition is Precondition.Present or Precondition.Unchanged && values.Count == 0)
             )
             {
                 return new WriteOutcome.PreconditionFailed(context);
@@ -74,14 +79,15 @@ internal static class OptimisticUpdate
                 return new WriteOutcome.NotDone(problem, "This update cannot be applied to the current value.");
             }
 
-            if (!result.IsChanged)
+            // Only a node can compare two different contexts, so in that case the unchanged value is written.
+            if (!result.IsChanged && (expected is null || expected.Since == context))
             {
                 return new WriteOutcome.Done(context ?? default, 0, options.Durability ?? WriteDurability.Fsync) { Update = result };
             }
 
             var writes = options with
             {
-                Precondition = values.Count == 0 ? new Precondition.Absent() : new Precondition.Unchanged(context!.Value),
+                Precondition = values.Count == 0 ? new Precondition.Absent() : expected ?? new Precondition.Unchanged(context!.Value),
             };
             var written = value is { } given
                 ? await store.PutAsync(key, given, writes, cancellationToken)
@@ -90,7 +96,9 @@ internal static class OptimisticUpdate
             {
                 case WriteOutcome.Done done:
                     return done with { Update = result };
-                case WriteOutcome.PreconditionFailed when time.GetElapsedTime(began) < (options.Timeout ?? Patience):
+                case WriteOutcome.PreconditionFailed when expected is not null:
+                    return written;
+                case WriteOutcome.PreconditionFailed when await backoff.TryWaitAsync(cancellationToken):
                     continue;
                 case WriteOutcome.PreconditionFailed:
                     return new WriteOutcome.NotDone(NotDoneReason.Overloaded, "Other clients kept writing the key during the update.");

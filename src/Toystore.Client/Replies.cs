@@ -58,7 +58,7 @@ internal static class Replies
             429 => new ReadOutcome.Overloaded(answer.RetryAfter),
             200 or 300 or 404 => new ReadOutcome.Invalid(NotOurs(answer)),
             >= 500 => new ReadOutcome.Unavailable(answer.Problem.Needed ?? 0, answer.Problem.Got ?? 0, answer.Detail),
-            _ => new ReadOutcome.Invalid(answer.Detail),
+            _ => new ReadOutcome.Invalid(answer.Detail) { IsDenied = new(answer.IsDenied) },
         };
 
     private static WriteOutcome Write(Answer answer) =>
@@ -77,7 +77,10 @@ internal static class Replies
             415 when answer.Problem.Name == "upgrade-unfinished" => new WriteOutcome.Invalid(answer.Detail) { NeedsUpgrade = true },
             >= 400 and < 500 => new WriteOutcome.Invalid(
                 answer.IsOurs || answer.Problem.Detail is not null ? answer.Detail : NotOurs(answer)
-            ),
+            )
+            {
+                IsDenied = new(answer.IsDenied),
+            },
             < 400 => new WriteOutcome.Unknown(0, 0, NotOurs(answer)),
             _ => new WriteOutcome.Unknown(answer.Problem.Needed ?? 0, answer.Problem.Got ?? 0, answer.Detail) { Context = answer.Context },
         };
@@ -88,7 +91,10 @@ internal static class Replies
             200 => (ListOutcome?)ReadPage(answer.Body) ?? new ListOutcome.Invalid(NotOurs(answer)),
             429 => new ListOutcome.Overloaded(answer.RetryAfter),
             >= 500 => new ListOutcome.Unavailable(answer.Detail),
-            _ => new ListOutcome.Invalid(answer.Problem.Detail is not null ? answer.Detail : NotOurs(answer)),
+            _ => new ListOutcome.Invalid(answer.Problem.Detail is not null ? answer.Detail : NotOurs(answer))
+            {
+                IsDenied = new(answer.IsDenied),
+            },
         };
 
     private static NotDoneReason WhyNotDone(string problem) =>

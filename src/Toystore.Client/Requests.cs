@@ -10,9 +10,6 @@ internal static class Requests
 {
     private const string KeyRoot = "/v1/keys/";
     private const int ContentTypeBytesMax = 255;
-    private const int ContentEncodingBytesMax = 64;
-    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns a path with a query of the parameters that have a value.</summary>
     public static string Target(string path, params (string Name, object? Value)[] query) =>
@@ -127,32 +124,16 @@ internal static class Requests
         target += options.IncludesPresentKeys ? "&present=true" : "";
         target += options.IncludesValues ? "&values=true" : "";
         var request = To(node, HttpMethod.Get, target);
-        request.Headers.Accept.ParseAdd(Sent.Streaming.MediaType);
+        request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
         return request;
     }
 
-    /// <summary>Returns the problem with a timeout that no node would accept; null if there is none.</summary>
-    public static string? Check(TimeSpan? timeout) =>
-        timeout is { } span && (span < TimeoutMin || span > TimeoutMax)
-            ? $"A timeout is {TimeoutMin.TotalMilliseconds:0} ms to {TimeoutMax.TotalSeconds:0} s."
-            : null;
-
-    /// <summary>Returns the problem with a write that is about to be sent; null if there is none.</summary>
+    /// <summary>Returns why HTTP headers cannot carry a write; null if they can.</summary>
     public static string? Check(Value? value, WriteOptions options)
     {
-        if (Check(options.Timeout) is { } problem)
-        {
-            return problem;
-        }
-
         if (value?.ContentType is { } contentType && (contentType.Length is 0 or > ContentTypeBytesMax || !IsHeaderText(contentType)))
         {
             return $"The content type is not a media type: give 1 to {ContentTypeBytesMax} printable ASCII characters, as in 'text/plain; charset=utf-8', or none.";
-        }
-
-        if (value?.ContentEncoding is { } encoding && (encoding.Length is 0 or > ContentEncodingBytesMax || !IsHeaderText(encoding)))
-        {
-            return $"The content encoding is not valid: give 1 to {ContentEncodingBytesMax} printable ASCII characters, as in 'gzip', or none.";
         }
 
         var since = (options.Precondition as Precondition.Unchanged)?.Since;

@@ -62,7 +62,7 @@ internal sealed class StreamCall<T>(
                     Status: < HttpStatusCode.InternalServerError
                         and not (HttpStatusCode.NotFound or HttpStatusCode.TooManyRequests or HttpStatusCode.Gone)
                 } answer
-            ) => new(answer.Detail),
+            ) => new(answer.Detail) { Reason = answer.IsDenied ? ToystoreError.AccessDenied : ToystoreError.Invalid },
             Sent.Nowhere(var detail) when !hasBegun => new(detail) { IsTransient = true },
             _ => null,
         };

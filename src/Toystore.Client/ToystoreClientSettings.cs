@@ -6,7 +6,7 @@ public sealed class ToystoreClientSettings
     /// <summary>The name of the client's activity source and meter.</summary>
     public const string TelemetryName = "Toystore.Client";
 
-    /// <summary>True to add no health check. The check passes while one of the nodes is ready.</summary>
+    /// <summary>True to add no health check. The check passes while a node is ready and accepts the credentials.</summary>
     public bool DisableHealthChecks { get; set; }
 
     /// <summary>True to make no span for each call. Spans name the operation, and never a key or a value.</summary>

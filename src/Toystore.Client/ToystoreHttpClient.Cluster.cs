@@ -178,39 +178,6 @@ public sealed partial class ToystoreHttpClient
     public ValueTask<DrainReport> ResumeAsync(CancellationToken cancellationToken = default) =>
         AskAsync("/v1/node/drain", Wire.Default.DrainReport, cancellationToken, body: [], HttpMethod.Delete);
 
-    /// <summary>Returns the reason why none of the nodes is ready; null if one is.</summary>
-    internal async Task<string?> ProblemAsync(CancellationToken cancellationToken)
-    {
-        // A node that hangs must not delay the answer of one that is ready.
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var asked = _options.Nodes.Select(node =>
-            _sender.SendAsync(
-                static at => Requests.To(at, HttpMethod.Get, "/health/ready"),
-                repeatable: false,
-                _options.Timeout,
-                leaving.Token,
-                [node]
-            )
-        );
-        var problem = default(string);
-        await foreach (var sent in Task.WhenEach(asked))
-        {
-            problem = await sent switch
-            {
-                Sent.Answered({ Status: HttpStatusCode.OK }) => null,
-                Sent.Answered(var answer) => $"{answer.Node} is not ready: {answer.Problem.Detail}",
-                var other => (other as Sent.Nowhere)?.Detail ?? (other as Sent.Lost)?.Detail,
-            };
-            if (problem is null)
-            {
-                leaving.Cancel();
-                break;
-            }
-        }
-
-        return problem;
-    }
-
     private async ValueTask<T> AskAsync<T>(
         string target,
         JsonTypeInfo<T> type,

@@ -15,7 +15,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
     private readonly OwnerMap _map;
 
     /// <summary>Creates a client of the cluster at these nodes. Connects with the first call.</summary>
-    /// <exception cref="ArgumentException">No node is named, or an address is not an absolute http or https URL.</exception>
+    /// <exception cref="ArgumentException">No node is named, an address is not an http or https URL, or a time is negative.</exception>
     public ToystoreHttpClient(ToystoreHttpOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -27,16 +27,16 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
             throw new ArgumentException("Give at least one node, each as http://host:port or https://host:port.", nameof(options));
         }
 
-        _options = options;
-        _sender = new NodeSender(options);
-        _map = new OwnerMap(options.RingInterval, options.Nodes[0].Scheme, () => RingAsync().AsTask(), WhoIsAsync, options.TimeProvider);
+        _options = options.WithFiniteTimes();
+        _sender = new NodeSender(_options);
+        _map = new OwnerMap(_options.RingInterval, options.Nodes[0].Scheme, () => RingAsync().AsTask(), WhoIsAsync, options.TimeProvider);
     }
 
     /// <inheritdoc/>
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new ReadOptions();
-        if (Requests.Check(options.Timeout) is { } problem)
+        if (RequestRules.Check(key, options) is { } problem)
         {
             return new ReadOutcome.Invalid(problem);
         }
@@ -74,14 +74,14 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
     )
     {
         ArgumentNullException.ThrowIfNull(update);
-        return OptimisticUpdate.RunAsync(this, key, update, options ?? new WriteOptions(), _options.TimeProvider, cancellationToken);
+        return OptimisticUpdate.RunAsync(this, key, update, options ?? new WriteOptions(), _options, cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new ListOptions();
-        if (Requests.Check(options.Timeout) is { } problem)
+        if (RequestRules.Check(options) is { } problem)
         {
             return new ListOutcome.Invalid(problem);
         }
@@ -110,7 +110,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
         cancellationToken.ThrowIfCancellationRequested();
         var (body, onlyReads) = (CommandJson.Of(command), CommandCalls.OnlyReads(command));
         var sent = await _sender.SendAsync(
-            node => CommandCalls.Execute(node, body),
+            node => CommandCalls.Execute(node, body, _options.AnnouncedBytesMin),
             repeatable: onlyReads,
             _options.Timeout + (CommandCalls.MayBlock(command) ? KeyCommand.WaitMax : TimeSpan.Zero),
             onlyReads ? cancellationToken : CancellationToken.None,
@@ -125,7 +125,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
         var name = ChannelInbox.NameOf(channel);
         return CommandCalls.ReceiversOf(
             await _sender.SendAsync(
-                node => CommandCalls.Publish(node, name, message),
+                node => CommandCalls.Publish(node, name, message, _options.AnnouncedBytesMin),
                 repeatable: false,
                 _options.Timeout,
                 cancellationToken
@@ -223,7 +223,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
 
     private async ValueTask<WriteOutcome> WriteAsync(Key key, Value? value, WriteOptions options, CancellationToken cancellationToken)
     {
-        if (Requests.Check(value, options) is { } problem)
+        if ((Requests.Check(value, options) ?? RequestRules.Check(key, value, options)) is { } problem)
         {
             return new WriteOutcome.Invalid(problem);
         }

@@ -3,6 +3,7 @@ using System.Net.Security;
 namespace Toystore.Client;
 
 /// <summary>Options of a client: the addresses of the cluster, time limits and size limits.</summary>
+/// <remarks>For every time, <see cref="System.Threading.Timeout.InfiniteTimeSpan"/> and anything above 20 days mean 20 days.</remarks>
 public sealed record ToystoreHttpOptions
 {
     /// <summary>
@@ -101,7 +102,7 @@ public sealed record ToystoreHttpOptions
     public SslClientAuthenticationOptions? Tls { get; init; }
 
     /// <summary>
-    /// The path of a PEM file with the authority that issued the nodes' certificates, instead of <see cref="Tls"/>. Null to trust the
+    /// The path of a PEM file with the root or intermediate authorities to trust, instead of <see cref="Tls"/>. Null to trust the
     /// system's authorities.
     /// </summary>
     public string? Ca { get; init; }
@@ -111,7 +112,8 @@ public sealed record ToystoreHttpOptions
 
     /// <summary>
     /// Reads a connection string: addresses and options by name, such as <c>10.0.0.1:8101,10.0.0.2:8101,user=shop,password=...</c>. The
-    /// password is the user's secret, or a token if there is no user. With <c>ca=FILE</c>, addresses without a scheme use TLS.
+    /// password is the user's secret, or a token if there is no user. With <c>ca=FILE</c>, addresses without a scheme use TLS. Put a
+    /// value that has a comma in double quotes, and write any quote inside it twice: <c>password="a,b"</c>.
     /// </summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">An option is unknown, or its value is invalid.</exception>
     public static ToystoreHttpOptions Parse(string connectionString)
@@ -122,4 +124,26 @@ public sealed record ToystoreHttpOptions
 
     /// <summary>Returns the addresses of the nodes.</summary>
     public override string ToString() => string.Join(", ", Nodes);
+
+    /// <summary>Returns these options with times that can be added up and given to timers.</summary>
+    /// <exception cref="ArgumentException">A time is negative.</exception>
+    internal ToystoreHttpOptions WithFiniteTimes() =>
+        this with
+        {
+            RingInterval = RingInterval is { } interval ? Finite(interval, nameof(RingInterval)) : null,
+            Timeout = Finite(Timeout, nameof(Timeout)),
+            ListTimeout = Finite(ListTimeout, nameof(ListTimeout)),
+            Grace = Finite(Grace, nameof(Grace)),
+            ConnectTimeout = Finite(ConnectTimeout, nameof(ConnectTimeout)),
+            AvoidFor = Finite(AvoidFor, nameof(AvoidFor)),
+            IdleTimeout = Finite(IdleTimeout, nameof(IdleTimeout)),
+        };
+
+    private static TimeSpan Finite(TimeSpan time, string option)
+    {
+        var longest = TimeSpan.FromDays(20); // HttpClient takes at most 2^31 ms
+        return time == System.Threading.Timeout.InfiniteTimeSpan || time > longest ? longest
+            : time >= TimeSpan.Zero ? time
+            : throw new ArgumentException($"The option {option} must not be negative; it is {time}.");
+    }
 }

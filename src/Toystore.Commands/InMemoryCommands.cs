@@ -9,7 +9,8 @@ namespace Toystore.Commands;
 /// </summary>
 internal sealed class InMemoryCommands : IInMemoryCommands
 {
-    private static readonly KeyspaceLimits Limits = new(16 << 20, 1L << 30);
+    private const long CollectionBytesMax = 1L << 30;
+
     private static readonly ElementReadOptions FirstPage = new() { Limit = ElementReadOptions.LimitMax };
     private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
@@ -21,7 +22,10 @@ internal sealed class InMemoryCommands : IInMemoryCommands
     {
         try
         {
-            var (request, keys) = (SingleKeyCommands.RequestOf(command), new Keyspace(now, _random, Limits));
+            var (request, keys) = (
+                SingleKeyCommands.RequestOf(command),
+                new Keyspace(now, _random, new KeyspaceLimits(store.ValueBytesMax, CollectionBytesMax))
+            );
             if (request.Command!.Group == "stream")
             {
                 throw new CommandException("ERR InMemoryToystore has no streams: test them with a real node.");
@@ -37,7 +41,9 @@ internal sealed class InMemoryCommands : IInMemoryCommands
 
             return (
                 SingleKeyCommands.OutcomeOf(reply),
-                reply is Reply.NullArray && wait is { } time ? (time > TimeSpan.Zero ? time : TimeSpan.MaxValue) : TimeSpan.Zero
+                reply is Reply.Null or Reply.NullArray && wait is { } time
+                    ? (time > TimeSpan.Zero ? time : TimeSpan.MaxValue)
+                    : TimeSpan.Zero
             );
         }
         catch (CommandException problem)

@@ -27,6 +27,11 @@ internal static class SingleKeyCommands
             throw new CommandException(Errors.Arity(command.Name));
         }
 
+        if (command.Name is "lmove" or "blmove" && request.Word(1).SequenceEqual(request.Word(2)))
+        {
+            return request;
+        }
+
         // MOVE names one key, and writes another.
         var keys = command.KeysOf(request);
         var hasOneKey = keys.MoveNext() && keys.Current == 1 && !keys.MoveNext();

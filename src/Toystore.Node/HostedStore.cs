@@ -28,11 +28,11 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         Value value,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Store.PutAsync(key, value, options, cancellationToken).ThenOnPool();
+    ) => StoreForWrite(cancellationToken).PutAsync(key, value, options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
-        Store.DeleteAsync(key, options, cancellationToken).ThenOnPool();
+        StoreForWrite(cancellationToken).DeleteAsync(key, options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> UpdateAsync(
@@ -40,7 +40,7 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         Update update,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Store.UpdateAsync(key, update, options, cancellationToken).ThenOnPool();
+    ) => StoreForWrite(cancellationToken).UpdateAsync(key, update, options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -103,5 +103,12 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         {
             yield return happened;
         }
+    }
+
+    // A node does not cancel a write that has begun, so the token is checked here.
+    private IToystore StoreForWrite(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return Store;
     }
 }

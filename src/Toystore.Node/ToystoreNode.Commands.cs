@@ -42,9 +42,8 @@ public sealed partial class ToystoreNode
     {
         cancellationToken.ThrowIfCancellationRequested();
         var name = ChannelInbox.NameOf(channel);
-        return message.Length > _options.ValueBytesMax
-            ? throw new ToystoreException($"A message may have {_options.ValueBytesMax} bytes; this one has {message.Length}.")
-            : await RequirePublisher().PublishAsync(ChannelKind.Channel, name, message.ToArray());
+        var copy = ChannelInbox.CopyOf(message, _options.ValueBytesMax);
+        return await RequirePublisher().PublishAsync(ChannelKind.Channel, name, copy);
     }
 
     /// <inheritdoc/>
@@ -53,12 +52,7 @@ public sealed partial class ToystoreNode
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var (name, listener) = (ChannelInbox.NameOf(channel), new InboxListener());
-        if (channel.StartsWith("__keyspace@", StringComparison.Ordinal) || channel.StartsWith("__keyevent@", StringComparison.Ordinal))
-        {
-            throw new ToystoreException("Keyspace notifications are for Redis clients. Watch the keys instead.");
-        }
-
+        var (name, listener) = (ChannelInbox.NameToSubscribe(channel), new InboxListener());
         RequirePublisher();
         await using var checking = _time.CreateTimer(_ => EndIfStopped(listener.Inbox), null, BetweenChecks, BetweenChecks);
         Listeners.Add(ChannelKind.Channel, name, listener);

@@ -5,7 +5,7 @@ using Toystore.Core;
 namespace Toystore.Collections;
 
 /// <summary>
-/// The common part of the typed collections. Each call is one Redis command, and throws a <see cref="ToystoreException"/> if that fails or
+/// The common part of the typed collections. Each call runs Redis commands, and throws a <see cref="ToystoreException"/> if that fails or
 /// its outcome is unknown (<see cref="ToystoreException.MayBeDone"/>). Safe to call from any thread.
 /// </summary>
 public abstract class TypedCollection<T>
@@ -37,8 +37,16 @@ public abstract class TypedCollection<T>
         );
 
     /// <summary>Sets the time to live of the whole collection. Returns false if it has no elements.</summary>
-    public async ValueTask<bool> ExpireAsync(TimeSpan expiry, CancellationToken cancellationToken = default) =>
-        await NumberAsync("PEXPIRE", [(long)Math.Ceiling(expiry.TotalMilliseconds)], cancellationToken) == 1;
+    /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> removes the expiry. Zero or another negative time deletes the collection.</remarks>
+    public async ValueTask<bool> ExpireAsync(TimeSpan expiry, CancellationToken cancellationToken = default)
+    {
+        if (TimeToLive.EndOf(_store, expiry) is null)
+        {
+            return await NumberAsync("PERSIST", [], cancellationToken) == 1 || await CountAsync(cancellationToken) > 0;
+        }
+
+        return await NumberAsync("PEXPIRE", [Math.Max(0, (long)Math.Ceiling(expiry.TotalMilliseconds))], cancellationToken) == 1;
+    }
 
     /// <summary>Deletes the collection.</summary>
     public async ValueTask ClearAsync(CancellationToken cancellationToken = default) => await RunAsync("DEL", [], cancellationToken);
@@ -57,6 +65,9 @@ public abstract class TypedCollection<T>
 
     private protected T? ObjectOf(CommandOutcome reply) => reply is CommandOutcome.Text(var bytes) ? ObjectOf(bytes) : default;
 
+    private protected ValueTask<CommandOutcome> TryRunAsync(string name, object[] arguments, CancellationToken cancellationToken) =>
+        _store.ExecuteAsync(KeyCommand.Of(name, Key, arguments), cancellationToken);
+
     private protected ValueTask<CommandOutcome> RunAsync(string name, object[] arguments, CancellationToken cancellationToken) =>
         _store.ReplyAsync(KeyCommand.Of(name, Key, arguments), cancellationToken);
 
@@ -73,11 +84,15 @@ public abstract class TypedCollection<T>
                 yield break;
             }
 
-            var page = outcome as ElementReadOutcome.Page ?? throw ToystoreException.Of(Key, outcome.AsFailure());
+            var page = outcome as ElementReadOutcome.Page ?? throw ToystoreException.Of(Key, outcome);
             foreach (
                 var element in page.Type == _type
                     ? page.Elements
                     : throw new ToystoreException($"{Key} is a {page.Type.Noun()}, not a {_type.Noun()}.")
+                    {
+                        Reason = ToystoreError.WrongType,
+                        Key = Key,
+                    }
             )
             {
                 yield return element;

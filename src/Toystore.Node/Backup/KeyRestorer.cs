@@ -53,8 +53,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     }
 
     private string? ProblemOf(RestoreBatch batch, BackupEntry entry) =>
-        Router.Problem(entry.Key)
-        ?? entry.Versions.Select(Router.Problem).FirstOrDefault(static problem => problem is not null)
+        RequestRules.Check(entry.Key)
+        ?? entry.Versions.Select(RequestRules.Check).FirstOrDefault(static problem => problem is not null)
         ?? (entry.Part is { Elements.Count: > 0 } part ? ElementRules.Check(part.Type, part.Elements, OptionsOf(part)) : null)
         ?? (entry.IsBare && batch.Mode != RestoreMode.Exact ? "Only an exact restore deletes keys." : null)
         ?? (

@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Backup;
 
@@ -15,7 +14,7 @@ internal static class PartReader
     {
         var options = new ElementReadOptions { After = query.After, IsRaw = true };
         if (
-            (Key.TryCreate(query.Key, out var key) ? Router.Problem(key) ?? ElementRules.Check(options) : "That is not a valid key.") is
+            (Key.TryCreate(query.Key, out var key) ? RequestRules.Check(key) ?? ElementRules.Check(options) : "That is not a valid key.") is
             { } invalid
         )
         {

@@ -67,10 +67,7 @@ internal sealed class CollectionStore(
         reply switch
         {
             Reply.Integer(var changed) => new ElementWriteOutcome.Done((int)changed),
-            _ when reply == Errors.TooLong => new ElementWriteOutcome.NotDone(
-                NotDoneReason.TooLarge,
-                "An element and its name together exceed the cluster's value size limit."
-            ),
+            _ when reply == Errors.TooLong => new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, ElementRules.TooLarge),
             Reply.Error error => SingleKeyCommands.FailureOf(error),
             _ => throw new InvariantException($"{reply} is no reply to a write of elements"),
         };

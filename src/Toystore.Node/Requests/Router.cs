@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -19,7 +18,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private const double QuorumShare = 0.75;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The reason why a node that may know less than it once did answers no request.</summary>
@@ -41,7 +39,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             options = options with { Policy = ConflictPolicy.Siblings }; // shows the same values, and every release knows it
         }
 
-        if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout)) is { } problem)
+        if (RequestRules.Check(key, options) is { } problem)
         {
             return request.End(new ReadOutcome.Invalid(problem));
         }
@@ -102,9 +100,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     {
         ArgumentNullException.ThrowIfNull(update);
         options ??= DefaultWrite;
-        var problem = options is { RequestId: not null } or { Context: not null }
-            ? "An update takes no request id and no context: it applies to the current value, and sending it twice applies it twice."
-            : Problem((update as Update.Swap)?.By);
+        var problem = RequestRules.Check(update, options);
         var invalid = problem is not null ? new WriteOutcome.Invalid(problem) : NeedsLevel((update as Update.Swap)?.By);
         return invalid is not null
             ? parts.Observer.Begin(Operation.Update, key).End(invalid)
@@ -116,12 +112,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     {
         var request = parts.Observer.Begin(Operation.List);
         options ??= DefaultList;
-        if (options.Limit is < 1 or > ListOptions.LimitMax)
-        {
-            return request.End(new ListOutcome.Invalid($"A page has 1 to {ListOptions.LimitMax} keys; {options.Limit} were asked for."));
-        }
-
-        if ((Problem(options.Timeout) ?? ProblemOfOrder(options)) is { } problem)
+        if ((RequestRules.Check(options) ?? ProblemOfOrder(options)) is { } problem)
         {
             return request.End(new ListOutcome.Invalid(problem));
         }
@@ -169,7 +160,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             : value is null ? Operation.Delete
             : Operation.Put;
         var request = parts.Observer.Begin(operation, key);
-        if ((Problem(key) ?? Problem(options.Policy) ?? Problem(options.Timeout) ?? Problem(value)) is { } problem)
+        if (RequestRules.Check(key, value, options) is { } problem)
         {
             return request.End(new WriteOutcome.Invalid(problem));
         }
@@ -179,17 +170,10 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             return request.End(tooEarly);
         }
 
-        var bytes = options.Update is Update.Overwrite { Bytes.Length: > 0 } over
-            ? over.Offset + (long)over.Bytes.Length
-            : value?.Bytes.Length ?? 0;
+        var bytes = RequestRules.BytesOf(value, options.Update);
         if (bytes > parts.Limits.ValueBytesMax)
         {
-            return request.End(
-                new WriteOutcome.NotDone(
-                    NotDoneReason.TooLarge,
-                    $"The value has {bytes} bytes; this cluster's limit is {parts.Limits.ValueBytesMax}."
-                )
-            );
+            return request.End(RequestRules.TooLarge(bytes, parts.Limits.ValueBytesMax));
         }
 
         if (!TryEnter())
@@ -229,41 +213,10 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
     private bool IsInDoubt => parts.IsInDoubt();
 
-    /// <summary>Returns why a key cannot be used; null if it can.</summary>
-    public static string? Problem(Key key) =>
-        key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
-        : ElementKeys.Has(key.Span) ? ElementKeys.Reserved
-        : null;
-
-    private static string? Problem(ConflictPolicy? policy) =>
-        policy == ConflictPolicy.Counters ? "The policy `counters` is for prefixes, not for single requests: leave it out." : null;
-
-    private static string? Problem(TimeSpan? timeout) =>
-        timeout is not { } span || (span >= TimeSpan.FromMilliseconds(1) && span <= TimeoutMax)
-            ? null
-            : $"A timeout is 1 ms to {TimeoutMax.TotalSeconds:0} s.";
-
-    /// <summary>Returns why the metadata of a value cannot be stored; null if they can.</summary>
-    public static string? Problem(Value? value) =>
-        value?.ContentType is { } type && System.Text.Encoding.UTF8.GetByteCount(type) > Sibling.ContentTypeBytesMax
-            ? $"A content type has at most {Sibling.ContentTypeBytesMax} bytes."
-        : value?.ContentEncoding is { } encoding
-        && (encoding.Length is 0 or > Sibling.ContentEncodingBytesMax || encoding.AsSpan().ContainsAnyExceptInRange(' ', '~'))
-            ? $"A content encoding has 1 to {Sibling.ContentEncodingBytesMax} printable ASCII characters, like gzip."
-        : null;
-
     private string? ProblemOfOrder(ListOptions options) =>
-        ElementKeys.Has(options.Prefix.Span) ? ElementKeys.Reserved
-        : options.Prefix.Length > Key.BytesMax
-            ? $"A prefix has at most {Key.BytesMax} bytes, like a key; this one has {options.Prefix.Length}."
-        : options.Delimiter.Length > Key.BytesMax
-            ? $"A delimiter has at most {Key.BytesMax} bytes, like a key; this one has {options.Delimiter.Length}."
-        : options.Order == ListOrder.Store
-            ? options.Delimiter.IsEmpty ? null
-                : "A delimiter needs a listing by name: ask for that order too."
-        : parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing
+        options.Order != ListOrder.Store && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing
             ? $"The cluster is at level {parts.Cluster.Now.Topology.Level.Number}, and listing keys by name needs level {ClusterLevel.OfReplacing}: finish its upgrade with `toystore cluster upgrade --finish`, or list them in store order."
-        : null;
+            : null;
 
     private WriteOutcome.Invalid? NeedsLevel(Value? value) =>
         value?.ContentEncoding is not null && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfContentEncodings

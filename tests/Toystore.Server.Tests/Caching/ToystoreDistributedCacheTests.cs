@@ -257,6 +257,20 @@ public sealed class ToystoreDistributedCacheTests
             await Assert.ThrowsAsync<ToystoreCacheException>(() => cache.SetAsync("k", [], Forever, Cancel));
         });
 
+    [Fact]
+    public void A_renewal_that_fails_makes_a_refresh_throw_and_a_read_warn() =>
+        TestCluster.Run(new ClusterShape { Set = static options => options.StaleReads = true }, async cluster =>
+        {
+            var log = new FakeLogger();
+            var cache = new ToystoreDistributedCache(cluster[0], Options.Create(new ToystoreCacheOptions()), cluster.Time) { Logger = log };
+            await cache.SetAsync("k", Bytes("v"), new() { SlidingExpiration = TimeSpan.FromMinutes(1) }, Cancel);
+            cluster.Part(0);
+            await cluster.PassAsync(20_000);
+            await Assert.ThrowsAsync<ToystoreCacheException>(() => cache.RefreshAsync("k", Cancel));
+            Assert.Equal(("v", "v"), (await TextAsync(cache, "k"), await TextAsync(cache, "k")));
+            Assert.Equal(1, log.Collector.Count);
+        });
+
     private static CancellationToken Cancel => CancellationToken.None;
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

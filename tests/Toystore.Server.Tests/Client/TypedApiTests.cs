@@ -6,7 +6,7 @@ using Toystore.Server;
 namespace Toystore.Tests.Client;
 
 /// <summary>The typed calls do the same in memory, on an embedded node and through the client.</summary>
-public abstract class TypedApiTests : IAsyncLifetime
+public abstract partial class TypedApiTests : IAsyncLifetime
 {
     private ToystoreTestNode? _node;
 
@@ -194,6 +194,7 @@ public abstract class TypedApiTests : IAsyncLifetime
     [InlineData("RENAME", "other")]
     [InlineData("MSET", "1", "other", "2")]
     [InlineData("DEL", "other")]
+    [InlineData("LMOVE", "other", "LEFT", "LEFT")]
     [InlineData("EVAL", "0")]
     [InlineData("HSET", "field")]
     public async Task A_command_that_is_unknown_malformed_or_not_on_one_key_is_invalid(string name, params string[] arguments) =>

@@ -11,6 +11,7 @@ internal sealed class CartClient(World world, string name)
 {
     private static readonly JsonTypeInfo<string[]> Items = (JsonTypeInfo<string[]>)JsonSerializerOptions.Web.GetTypeInfo(typeof(string[]));
 
+    private readonly Random _jitter = new(name.Sum(static letter => letter));
     private int _items;
 
     /// <summary>Returns the key of a cart.</summary>
@@ -45,7 +46,7 @@ internal sealed class CartClient(World world, string name)
             {
                 try
                 {
-                    var update = new ObjectUpdate<string[]>(store, cart, Items, Merge, null, null, world.Nodes[node].Clock);
+                    var update = new ObjectUpdate<string[]>(store, cart, Items, Merge, null, null, world.Nodes[node].Clock, _jitter);
                     await update.RunAsync(items => [.. items ?? [], item], CancellationToken.None);
                     return null;
                 }

@@ -13,7 +13,7 @@ public sealed class InMemoryWatchTests
         await events.MoveNextAsync();
         await store.PutAsync("other", new Value("1"u8.ToArray()), null, Cancel);
         await store.PutAsync("n1", new Value("7"u8.ToArray(), null, time.GetUtcNow().AddSeconds(1)), null, Cancel);
-        Assert.Equal(new WatchEvent.Written<int>("n1", 7), await NextAsync(events));
+        Assert.Equal(new WatchEvent.Written<int>("n1", 7) { ExpiresAt = time.GetUtcNow().AddSeconds(1) }, await NextAsync(events));
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(new WatchEvent.Expired("n1"), await NextAsync(events));
         await store.DeleteAsync("n1", null, Cancel);

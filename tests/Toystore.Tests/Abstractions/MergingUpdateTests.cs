@@ -66,6 +66,100 @@ public sealed class MergingUpdateTests
             }
         });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_delete_in_a_partition_removes_the_key_or_fails(int ownersInReach) => TestCluster.Run(Five, async cluster =>
+        {
+            var cart = cluster.KeyWhere(owners => owners.Count(static owner => owner < 2) == ownersInReach);
+            await AddAsync(cluster[2], cart, "bread");
+            await cluster.PassAsync(10);
+            cluster.Part(0, 1);
+            var deleting = cluster[0].UpdateAsync<string[]>(cart, static _ => ObjectChange.Delete<string[]>(), Merge).AsTask();
+            if (ownersInReach == 0)
+            {
+                var problem = await Assert.ThrowsAsync<ToystoreException>(() => deleting);
+                Assert.Equal((ToystoreError.Unavailable, false), (problem.Reason, problem.MayBeDone));
+            }
+            else
+            {
+                await deleting;
+            }
+
+            cluster.Heal();
+            await cluster.PassAsync(20_000);
+            Assert.Equal(ownersInReach == 0, await cluster[3].GetAsync<string[]>(cart, Merge, new ReadOptions { R = 3 }) is not null);
+        });
+
+    [Fact]
+    public void A_delete_that_loses_every_conflict_fails() =>
+        TestCluster.Run(async cluster =>
+        {
+            var store = new InMemoryToystore();
+            await AddAsync(store, "cart", "bread");
+            var update = new ObjectUpdate<string[]>(
+                new Outrun(store),
+                "cart",
+                ObjectFormat.TypeOf<string[]>(store),
+                Merge,
+                null,
+                null,
+                cluster.Time,
+                new Random(1)
+            );
+            var problem = await Assert.ThrowsAsync<ToystoreException>(() =>
+                update.ApplyAsync(static _ => ObjectChange.Delete<string[]>(), Cancel).AsTask()
+            );
+            Assert.Equal((ToystoreError.Conflict, false), (problem.Reason, problem.MayBeDone));
+        });
+
+    [Fact] // without a backoff they could take 210
+    public void Twenty_writers_of_one_key_need_at_most_seventy_attempts() => TestCluster.Run(Five, async cluster =>
+        {
+            var attempts = 0;
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(IncrementAsync));
+            Assert.Equal(20, await cluster[0].GetAsync<int>("count", Cancel));
+            Assert.InRange(attempts, 21, 70);
+
+            async Task IncrementAsync(int writer)
+            {
+                var store = cluster[writer % 5];
+                var update = new ObjectUpdate<int>(
+                    store,
+                    "count",
+                    ObjectFormat.TypeOf<int>(store),
+                    null,
+                    null,
+                    null,
+                    cluster.Time,
+                    new Random(writer)
+                );
+                await update.RunAsync(
+                    count =>
+                    {
+                        attempts++;
+                        return count + 1;
+                    },
+                    Cancel
+                );
+            }
+        });
+
+    [Fact]
+    public void A_failure_has_a_reason_and_a_key_and_gives_its_advice_once() => TestCluster.Run(Five, async cluster =>
+        {
+            cluster.Part(0);
+            await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].GetStringAsync("cart").AsTask());
+            await cluster.PassAsync(20_000);
+            var write = await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].SetAsync("cart", "eggs").AsTask());
+            var listing = await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].KeysAsync().ToListAsync().AsTask());
+            Assert.Equal(("cart", false), ($"{write.Key}", listing.Key.HasValue));
+            Assert.All([write, listing], static problem =>
+                Assert.Equal((ToystoreError.Unavailable, 1), (problem.Reason, problem.Message.AsSpan().Count("Try again")))
+            );
+        });
+
     [Fact]
     public void A_node_alone_takes_an_update_only_with_W_1() => TestCluster.Run(Five, async cluster =>
         {
@@ -114,4 +208,19 @@ public sealed class MergingUpdateTests
 
     private static async Task<string[]> AddAsync(IToystore store, Key cart, string item, WriteOptions? options = null) =>
         [.. (await store.UpdateAsync<string[]>(cart, items => [.. items ?? [], item], Merge, writeOptions: options)).Order()];
+
+    /// <summary>A store in which another client writes the key after every read.</summary>
+    private sealed class Outrun(IToystore store) : DelegatingToystore(store)
+    {
+        public override async ValueTask<ReadOutcome> GetAsync(
+            Key key,
+            ReadOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
+        {
+            var read = await base.GetAsync(key, options, cancellationToken);
+            await this.SetAsync<string[]>(key, ["milk"], cancellationToken: cancellationToken);
+            return read;
+        }
+    }
 }

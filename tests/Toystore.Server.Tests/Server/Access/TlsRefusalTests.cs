@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Toystore.Cli;
 using Toystore.Client;
-using Toystore.Node.Peers;
 using Toystore.Tests.Cli;
 using Toystore.Tests.Storage;
 

@@ -1,7 +1,8 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Toystore.Node.Peers;
+namespace Toystore;
 
 /// <summary>
 /// The certificate authorities that one side of a TLS connection trusts. Each one is a trust anchor, whether it is a root or an
@@ -36,6 +37,18 @@ internal sealed class TrustedAuthorities(X509Certificate2Collection authorities,
         policy.CustomTrustStore.AddRange(_authorities);
         policy.ExtraStore.AddRange(_authorities); // ahead of reissued copies that the other side may send
         return policy;
+    }
+
+    /// <summary>Returns the TLS options of a client. <paramref name="setting"/> names the authorities' file in errors.</summary>
+    public SslClientAuthenticationOptions ClientOptions(string setting)
+    {
+        var policy = Policy();
+        policy.VerificationTimeIgnored = true; // use the time of each handshake: a client may run for months
+        return new SslClientAuthenticationOptions
+        {
+            CertificateChainPolicy = policy,
+            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(Flaws(chain, errors), errors, setting),
+        };
     }
 
     /// <summary>
@@ -83,6 +96,14 @@ internal sealed class TrustedAuthorities(X509Certificate2Collection authorities,
     /// <summary>True if one of the other authorities is one of these, or was issued by one.</summary>
     public bool Covers(TrustedAuthorities others) =>
         _authorities.Any(own => others._authorities.Any(other => IsAtOrAbove(own, other, others._authorities)));
+
+    // Throws instead of returning false, after which .NET would only report that a callback has rejected the certificate.
+    private static bool Verify(X509ChainStatusFlags flaws, SslPolicyErrors errors, string setting) =>
+        flaws != X509ChainStatusFlags.NoError
+            ? throw new AuthenticationException($"its certificate {Describe(flaws, setting, "serverAuth")}")
+        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            ? throw new AuthenticationException($"its certificate is for another host: {SslPolicyErrors.RemoteCertificateNameMismatch}")
+        : true;
 
     // Keys are compared, since an authority may have several certificates.
     private bool IsAtOrAbove(X509Certificate2 own, X509Certificate2 other, X509Certificate2Collection between)

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Toystore.Node.Peers;
+namespace Toystore;
 
 /// <summary>
 /// Reads certificates in PEM. Every file may hold a chain. The methods throw <see cref="IOException"/> or

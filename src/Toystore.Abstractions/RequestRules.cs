@@ -1,0 +1,70 @@
+using System.Text;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+
+namespace Toystore;
+
+/// <summary>
+/// The rules for reads, writes and listings that a node, the client and <see cref="InMemoryToystore"/> share. Each check returns the
+/// problem as a sentence, or null if there is none.
+/// </summary>
+internal static class RequestRules
+{
+    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>Checks a read.</summary>
+    public static string? Check(Key key, ReadOptions options) => Check(key) ?? Check(options.Policy) ?? Check(options.Timeout);
+
+    /// <summary>Checks a write, or a delete if there is no value.</summary>
+    public static string? Check(Key key, Value? value, WriteOptions options) =>
+        Check(key) ?? Check(options.Policy) ?? Check(options.Timeout) ?? Check(value);
+
+    /// <summary>Checks what an update needs in addition to the rules for writes.</summary>
+    public static string? Check(Update update, WriteOptions options) =>
+        options is { RequestId: not null } or { Context: not null }
+            ? "An update takes no request id and no context: it applies to the current value, and sending it twice applies it twice."
+        : update is Update.Overwrite { Offset: < 0 } ? "An offset must not be negative."
+        : Check((update as Update.Swap)?.By);
+
+    /// <summary>Checks a listing.</summary>
+    public static string? Check(ListOptions options) =>
+        options.Limit is < 1 or > ListOptions.LimitMax ? $"A page has 1 to {ListOptions.LimitMax} keys; {options.Limit} were asked for."
+        : ElementKeys.Has(options.Prefix.Span) ? ElementKeys.Reserved
+        : options.Prefix.Length > Key.BytesMax
+            ? $"A prefix has at most {Key.BytesMax} bytes, like a key; this one has {options.Prefix.Length}."
+        : options.Delimiter.Length > Key.BytesMax
+            ? $"A delimiter has at most {Key.BytesMax} bytes, like a key; this one has {options.Delimiter.Length}."
+        : options is { Order: ListOrder.Store, Delimiter.IsEmpty: false } ? "A delimiter needs a listing by name: ask for that order too."
+        : Check(options.Timeout);
+
+    /// <summary>Checks a key.</summary>
+    public static string? Check(Key key) =>
+        key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
+        : ElementKeys.Has(key.Span) ? ElementKeys.Reserved
+        : null;
+
+    /// <summary>Checks the metadata of a value.</summary>
+    public static string? Check(Value? value) =>
+        value?.ContentType is { } type && Encoding.UTF8.GetByteCount(type) > Sibling.ContentTypeBytesMax
+            ? $"A content type has at most {Sibling.ContentTypeBytesMax} bytes."
+        : value?.ContentEncoding is { } encoding
+        && (encoding.Length is 0 or > Sibling.ContentEncodingBytesMax || encoding.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            ? $"A content encoding has 1 to {Sibling.ContentEncodingBytesMax} printable ASCII characters, like gzip."
+        : null;
+
+    /// <summary>Returns the length that a write gives its value at least, so that a huge offset is refused before it allocates.</summary>
+    public static long BytesOf(Value? value, Update? update) =>
+        update is Update.Overwrite { Bytes.Length: > 0 } over ? over.Offset + (long)over.Bytes.Length : value?.Bytes.Length ?? 0;
+
+    /// <summary>Returns the outcome of a write whose value exceeds the limit.</summary>
+    public static WriteOutcome.NotDone TooLarge(long bytes, long bytesMax) =>
+        new(NotDoneReason.TooLarge, $"The value has {bytes} bytes; this cluster's limit is {bytesMax}.");
+
+    private static string? Check(ConflictPolicy? policy) =>
+        policy == ConflictPolicy.Counters ? "The policy `counters` is for prefixes, not for single requests: leave it out." : null;
+
+    private static string? Check(TimeSpan? timeout) =>
+        timeout < TimeoutMin || timeout > TimeoutMax ? $"A timeout is 1 ms to {TimeoutMax.TotalSeconds:0} s." : null;
+}

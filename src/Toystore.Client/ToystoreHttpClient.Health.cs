@@ -1,0 +1,55 @@
+using System.Net;
+using System.Text;
+
+namespace Toystore.Client;
+
+/// <content>The health check.</content>
+public sealed partial class ToystoreHttpClient
+{
+    /// <summary>Returns null if some node is ready and accepts the client's credentials; otherwise the problems.</summary>
+    internal async Task<string?> ProblemAsync(CancellationToken cancellationToken)
+    {
+        // A node that hangs must not delay the answer of one that is ready.
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var problems = new List<string>();
+        await foreach (var check in Task.WhenEach(_options.Nodes.Select(node => ProblemAtAsync(node, leaving.Token))))
+        {
+            if (await check is not { } problem)
+            {
+                leaving.Cancel();
+                return null;
+            }
+
+            problems.Add(problem);
+        }
+
+        return string.Join(' ', problems.Distinct());
+    }
+
+    private static string? ProblemOf(Sent sent) =>
+        sent switch
+        {
+            Sent.Answered({ Status: HttpStatusCode.OK }) => null,
+            Sent.Answered({ ContentHeaders.ContentType.MediaType: "text/plain" } answer) =>
+                $"{answer.Node} is not ready: {Encoding.UTF8.GetString(answer.Body).Trim()}",
+            Sent.Answered(var answer) => answer.Detail,
+            Sent.Nowhere(var detail) => detail,
+            Sent.Lost(var detail) => detail,
+            _ => throw new ArgumentOutOfRangeException(nameof(sent)),
+        };
+
+    private async Task<string?> ProblemAtAsync(Uri node, CancellationToken cancellationToken)
+    {
+        if (ProblemOf(await ProbeAsync("/health/ready")) is { } problem)
+        {
+            return problem;
+        }
+
+        // The health routes ignore credentials. This route checks them, and needs no right. The first release does not have it.
+        var login = await ProbeAsync("/v1/access/me");
+        return login is Sent.Answered({ Status: HttpStatusCode.NotFound }) ? null : ProblemOf(login);
+
+        Task<Sent> ProbeAsync(string path) =>
+            _sender.SendAsync(at => Requests.To(at, HttpMethod.Get, path), repeatable: false, _options.Timeout, cancellationToken, [node]);
+    }
+}
