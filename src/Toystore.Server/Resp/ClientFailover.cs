@@ -8,7 +8,8 @@ namespace Toystore.Server.Resp;
 /// </summary>
 internal sealed class ClientFailover(Connections connections, ServerRole role, SentinelClients sentinelClients, TimeProvider time)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(1); // in which a new connection may ask for the role
 
     // Other Sentinels may send a client back until they have noticed too. One that connects later wants this very node.
     private static readonly TimeSpan EvictionPeriod = TimeSpan.FromSeconds(10);
@@ -56,7 +57,7 @@ internal sealed class ClientFailover(Connections connections, ServerRole role, S
         {
             ReportedRole.Replica => isMaster,
             ReportedRole.Master when !isMaster => true,
-            _ => isEvicting && sentinelClients.MasterOf(session.Host) is not null,
+            _ => isEvicting && time.GetElapsedTime(session.Began) > HandshakeTime && sentinelClients.MasterOf(session.Host) is not null,
         };
 
     private bool KeepWatching()

@@ -76,7 +76,7 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
         SentinelView.Servers? last = null;
         do
         {
-            if ((last is null || session.Subscriptions.Count > 0) && await survey.ViewAsync(session) is SentinelView.Servers now)
+            if ((last is null || session.Subscriptions.Count > 0) && await NextViewAsync(session, last) is SentinelView.Servers now)
             {
                 last ??= now;
                 if (last.Master.Id != now.Master.Id)
@@ -108,6 +108,13 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
                 .ToList()
             : [];
         return [Invariant($"sentinel_masters:{masters.Count}"), "sentinel_tilt:0", .. masters];
+    }
+
+    private async Task<SentinelView> NextViewAsync(RespSession session, SentinelView.Servers? last)
+    {
+        var view = await survey.ViewAsync(session);
+        var isSwitch = last is not null && view is SentinelView.Servers now && now.Master.Id != last.Master.Id;
+        return isSwitch ? await survey.ConfirmedViewAsync(session) : view;
     }
 
     private static IEnumerable<(string Channel, string Message)> EventsBetween(
@@ -150,8 +157,8 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
             $"flags slave role-reported slave master-link-status ok master-host {master.Host} master-port {master.Port} slave-priority 100"
         );
 
-    private static Reply.Map SentinelOf(RedisNode sentinel) =>
-        Entry(sentinel, RedisNodes.HexOf(sentinel.Id), $"flags {(sentinel.IsSuspect ? "s_down,sentinel" : "sentinel")}");
+    // None is flagged as down: node-redis would forget it, although it may be this node that is cut off.
+    private static Reply.Map SentinelOf(RedisNode sentinel) => Entry(sentinel, RedisNodes.HexOf(sentinel.Id), $"flags sentinel");
 
     // The fields are names and values, separated by spaces.
     private static Reply.Map Entry(RedisNode node, string named, FormattableString fields)

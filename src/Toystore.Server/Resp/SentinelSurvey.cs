@@ -17,7 +17,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
 
     private readonly Lock _lock = new(); // guards the two fields below
     private Task _survey = Task.CompletedTask;
-    private long? _startedAt;
+    private long _startedAt = long.MinValue;
     private volatile Findings? _findings;
 
     /// <summary>Returns the servers as a client is to see them.</summary>
@@ -29,7 +29,12 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         }
 
         await RefreshAsync();
-        var (avoided, sentinels) = _findings!;
+        var (hasQuorum, avoided, sentinels) = _findings!;
+        if (!hasQuorum)
+        {
+            return new SentinelView.NoMaster("Too few members answer this node. Ask another Sentinel.");
+        }
+
         var nodes = RedisNodes.For(session, await cluster.RingAsync(), avoided);
         if (nodes.Count == 0)
         {
@@ -42,6 +47,17 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         return new SentinelView.Servers(nodes[0], [.. replicas], sentinels);
     }
 
+    /// <summary>
+    /// Returns the view after a new survey. When the master goes silent, this tells whether it is this node that has been cut off.
+    /// </summary>
+    public async Task<SentinelView> ConfirmedViewAsync(RespSession session)
+    {
+        var asked = time.GetTimestamp();
+        await SurveySince(asked); // may be one that began earlier
+        await SurveySince(asked);
+        return await ViewAsync(session);
+    }
+
     /// <summary>Tells members that a client is about to connect to them, and which master it was given.</summary>
     public Task ReferAsync(RespSession session, IEnumerable<RedisNode> members, RedisNode master) =>
         node is null
@@ -52,30 +68,40 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
 
     private Task RefreshAsync()
     {
+        var survey = SurveySince(time.GetTimestamp() - (long)(Interval.TotalSeconds * time.TimestampFrequency));
+
+        // Some clients keep the first list of Sentinels that they get, and none may be refused because of an old survey.
+        if (_findings is not { HasQuorum: true })
+        {
+            return survey;
+        }
+
+        return time.GetElapsedTime(Volatile.Read(ref _startedAt)) < WaitMax ? WaitBrieflyAsync(survey) : Task.CompletedTask;
+    }
+
+    // Returns the latest survey. Starts one if none is running, and the last began before a timestamp.
+    private Task SurveySince(long timestamp)
+    {
         lock (_lock)
         {
-            if (_survey.IsCompleted && (_startedAt is not { } last || time.GetElapsedTime(last) >= Interval))
+            if (_survey.IsCompleted && _startedAt < timestamp)
             {
-                _survey = SurveyAsync();
                 _startedAt = time.GetTimestamp();
+                _survey = SurveyAsync();
             }
 
-            // Some clients keep the first list of Sentinels that they get, so that list must be complete.
-            if (_findings is null)
-            {
-                return _survey;
-            }
-
-            return time.GetElapsedTime(_startedAt!.Value) < WaitMax ? WaitBrieflyAsync(_survey) : Task.CompletedTask;
+            return _survey;
         }
     }
 
     private async Task SurveyAsync()
     {
         await Task.Yield(); // leaves the lock
-        var members = (await cluster.StatusAsync()).Members;
+        var status = await cluster.StatusAsync();
+        var members = status.Members;
         var mode = MemberSettings.MostCommon(members, ModeSetting);
         _findings = new Findings(
+            members.Count(static member => member.Reachable) >= status.W,
             [.. members.Where(member => IsAvoided(member.Node, mode)).Select(static member => member.Id)],
             [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
         );
@@ -96,7 +122,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         return Endpoint.TryParse(member.Node.Sentinel, out var at) ? new RedisNode(member.Id, at.Host, at.Port) : null;
     }
 
-    private sealed record Findings(HashSet<string> Avoided, List<RedisNode> Sentinels);
+    private sealed record Findings(bool HasQuorum, HashSet<string> Avoided, List<RedisNode> Sentinels);
 }
 
 /// <summary>The servers that a Sentinel shows to one client.</summary>
