@@ -10,13 +10,12 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// The data directories and the backup that the release 056d2e3 wrote, in <c>tests/Released</c>. Its cluster had three nodes; n3 was killed
-/// and missed the keys under <c>missed/</c>.
+/// The data directories and the backup that a release wrote, in <c>tests/Released</c>. Each cluster had three nodes; n3 was killed and
+/// missed the keys under <c>missed/</c>.
 /// </summary>
 public sealed class ReleasedDataTests : RealProcessTests
 {
     private const int PortOffset = 600; // the addresses are part of the stored topology
-    private const string BigSha256 = "5d723c7d48a7043cbfee55f1e914905fbccceec782406ec4062c34b8a66d728c";
 
     private static readonly (Key Key, string Text)[] Strings =
     [
@@ -56,11 +55,29 @@ public sealed class ReleasedDataTests : RealProcessTests
         ("HGET c:hash a", "1"),
     ];
 
-    [Fact]
-    public async Task Data_of_a_release_opens_whole_and_its_backup_restores()
+    // Level 6 added databases, fields that expire, and atomic operations across slots.
+    private static readonly (string Request, string Reply)[] RepliesFromLevel6 =
+    [
+        ("SELECT 3", "OK"),
+        ("GET d:string", "three"),
+        ("HGET d:hash f", "v"),
+        ("SELECT 0", "OK"),
+        ("EXISTS d:string", "0"),
+        ("HEXPIRETIME c:fields FIELDS 2 stays expires", "-1 4900000000"),
+        ("HEXPIRETIME c:all-fields FIELDS 1 f", "4900000000"),
+        ("SETNX c:lock you", "0"),
+        ("LRANGE c:to 0 -1", "a"),
+        ("INCRBY c:payer 0", "-30"),
+        ("INCRBY c:payee 0", "30"),
+    ];
+
+    [Theory]
+    [InlineData("056d2e3", 5, "5d723c7d48a7043cbfee55f1e914905fbccceec782406ec4062c34b8a66d728c")]
+    [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
+    public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
-        await ExtractAsync("data.tgz");
-        await ExtractAsync("backup.tgz");
+        await ExtractAsync(release, "data.tgz");
+        await ExtractAsync(release, "backup.tgz");
         var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
         await Patience.UntilAsync(
             "the nodes have started",
@@ -70,19 +87,26 @@ public sealed class ReleasedDataTests : RealProcessTests
         Assert.True(dev.IsRunning, dev.Text);
         foreach (var node in Enumerable.Range(1, 3))
         {
-            await ExpectAllAsync(node);
+            await ExpectAllAsync(node, level, bigSha256);
         }
 
         using var redis = await RawRedis.ConnectAsync(7101 + PortOffset, Cancel);
         Assert.Equal(":6\r\n", redis.Ask("DEL", "plain/1", "big", "siblings", "c:list", "c:stream", "c:large"));
+        if (level >= 6)
+        {
+            Assert.Equal(":3\r\n", redis.Ask("DEL", "c:fields", "c:all-fields", "c:payer"));
+            Assert.Equal("+OK\r\n", redis.Ask("SELECT", "3"));
+            Assert.Equal(":2\r\n", redis.Ask("DEL", "d:string", "d:hash"));
+        }
+
         (await ToystoreAsync("restore", Path.Combine(Root, "backup"), "--node", $"127.0.0.1:{8101 + PortOffset}")).Expect(0);
-        await ExpectAllAsync(2);
+        await ExpectAllAsync(2, level, bigSha256);
 
         dev.Interrupt();
         (await dev.EndAsync(Cancel)).Expect(0);
     }
 
-    private static async Task ExpectAllAsync(int node)
+    private static async Task ExpectAllAsync(int node, int level, string bigSha256)
     {
         using var client = new ToystoreHttpClient(
             new ToystoreHttpOptions
@@ -98,10 +122,11 @@ public sealed class ReleasedDataTests : RealProcessTests
         }
 
         Assert.Equal(["first", "second"], (await ReadAsync(client, "siblings")).Select(Encoding.UTF8.GetString).Order());
-        Assert.Equal(BigSha256, Convert.ToHexStringLower(SHA256.HashData(Assert.Single(await ReadAsync(client, "big")))));
+        Assert.Equal(bigSha256, Convert.ToHexStringLower(SHA256.HashData(Assert.Single(await ReadAsync(client, "big")))));
 
         using var redis = await RawRedis.ConnectAsync(7100 + PortOffset + node, Cancel);
-        Assert.All(Replies, each => Assert.Equal(each.Reply, Words(redis.Ask(each.Request.Split(' ')))));
+        var replies = level >= 6 ? RepliesFromLevel6.Concat(Replies) : Replies;
+        Assert.All(replies, each => Assert.Equal(each.Reply, Words(redis.Ask(each.Request.Split(' ')))));
     }
 
     private static async Task<IEnumerable<byte[]>> ReadAsync(ToystoreHttpClient client, Key key) =>
@@ -112,9 +137,9 @@ public sealed class ReleasedDataTests : RealProcessTests
     private static string Words(string reply) =>
         string.Join(' ', reply.Split("\r\n")[..^1].Where(line => line[0] is not ('*' or '$')).Select(line => line.TrimStart(':', '+')));
 
-    private async Task ExtractAsync(string archive)
+    private async Task ExtractAsync(string release, string archive)
     {
-        await using var file = File.OpenRead(Path.Combine(Dotnet.Repository, "tests", "Released", "056d2e3", archive));
+        await using var file = File.OpenRead(Path.Combine(Dotnet.Repository, "tests", "Released", release, archive));
         await using var tar = new GZipStream(file, CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(tar, Root, overwriteFiles: false, Cancel);
     }
