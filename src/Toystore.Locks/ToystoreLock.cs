@@ -22,9 +22,51 @@ public sealed class ToystoreLock : IDistributedLock
     /// Takes the lock, and waits up to <paramref name="timeout"/> for it. Returns null if somebody else still holds it then.
     /// </summary>
     /// <exception cref="ToystoreException">The cluster refuses the request, or still cannot serve it when the time is up.</exception>
-    public async ValueTask<ToystoreLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
+    public ValueTask<ToystoreLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, Timeout.InfiniteTimeSpan);
+        return WaitAsync(timeout, cancellationToken);
+    }
+
+    /// <summary>Takes the lock, and waits for it. <paramref name="timeout"/>: null to wait without a limit.</summary>
+    /// <exception cref="TimeoutException">Somebody else still holds the lock when the time is up.</exception>
+    /// <exception cref="ToystoreException">The cluster refuses the request, or still cannot serve it when the time is up.</exception>
+    public ValueTask<ToystoreLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        OrTimeOutAsync(TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken), timeout);
+
+    /// <inheritdoc cref="TryAcquireAsync"/>
+    public ToystoreLockHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+        Blocking.Run(() => TryAcquireAsync(timeout, cancellationToken).AsTask());
+
+    /// <inheritdoc cref="AcquireAsync"/>
+    public ToystoreLockHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        Blocking.Run(() => AcquireAsync(timeout, cancellationToken).AsTask());
+
+    /// <inheritdoc/>
+    IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        TryAcquire(timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    IDistributedSynchronizationHandle IDistributedLock.Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Acquire(timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        AsInterfaceAsync(TryAcquireAsync(timeout, cancellationToken));
+
+    /// <inheritdoc/>
+    ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        AsInterfaceAsync(AcquireAsync(timeout, cancellationToken)!)!;
+
+    // The public methods are not async themselves: in DistributedLock, the call throws for an invalid argument, and not its task.
+    private static async ValueTask<IDistributedSynchronizationHandle?> AsInterfaceAsync(ValueTask<ToystoreLockHandle?> acquiring) =>
+        await acquiring;
+
+    private async ValueTask<ToystoreLockHandle> OrTimeOutAsync(ValueTask<ToystoreLockHandle?> acquiring, TimeSpan? timeout) =>
+        await acquiring ?? throw new TimeoutException($"The lock {Name} was not free within {timeout}.");
+
+    private async ValueTask<ToystoreLockHandle?> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
         var (claim, time) = (new LockClaim(_commands), _commands.Time);
         var began = time.GetTimestamp();
         try
@@ -54,39 +96,4 @@ public sealed class ToystoreLock : IDistributedLock
             await claim.GiveUpAsync();
         }
     }
-
-    /// <summary>Takes the lock, and waits for it. <paramref name="timeout"/>: null to wait without a limit.</summary>
-    /// <exception cref="TimeoutException">Somebody else still holds the lock when the time is up.</exception>
-    /// <exception cref="ToystoreException">The cluster refuses the request, or still cannot serve it when the time is up.</exception>
-    public async ValueTask<ToystoreLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken)
-        ?? throw new TimeoutException($"The lock {Name} was not free within {timeout}.");
-
-    /// <inheritdoc cref="TryAcquireAsync"/>
-    public ToystoreLockHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Run(() => TryAcquireAsync(timeout, cancellationToken).AsTask());
-
-    /// <inheritdoc cref="AcquireAsync"/>
-    public ToystoreLockHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Run(() => AcquireAsync(timeout, cancellationToken).AsTask());
-
-    /// <inheritdoc/>
-    IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
-        TryAcquire(timeout, cancellationToken);
-
-    /// <inheritdoc/>
-    IDistributedSynchronizationHandle IDistributedLock.Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        Acquire(timeout, cancellationToken);
-
-    /// <inheritdoc/>
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    ) => await TryAcquireAsync(timeout, cancellationToken);
-
-    /// <inheritdoc/>
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(
-        TimeSpan? timeout,
-        CancellationToken cancellationToken
-    ) => await AcquireAsync(timeout, cancellationToken);
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Locks;
@@ -149,6 +150,61 @@ public sealed class LockTests
         Assert.Throws<ArgumentException>(() => locks.CreateLock(new string('n', 5000)));
         Assert.Throws<ArgumentException>(() => new ToystoreLockProvider(_store, new() { Lease = TimeSpan.Zero }));
     }
+
+    [Fact]
+    public async Task A_handle_that_is_garbage_collected_loses_its_lock_and_one_that_is_in_use_does_not()
+    {
+        var lost = AcquireAndForget();
+        GC.Collect();
+        Pass(seconds: 10);
+        Assert.True(lost.IsCancellationRequested);
+        Assert.Null(await _lock.TryAcquireAsync(cancellationToken: Cancel)); // work that has only the token gets time to stop
+
+        Pass(seconds: 21);
+        await using var held = await _lock.AcquireAsync(TimeSpan.Zero, Cancel);
+        GC.Collect();
+        Pass(seconds: 60);
+        Assert.False(held.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_callback_that_throws_reaches_neither_the_timer_nor_the_other_callbacks()
+    {
+        await using var held = await _lock.AcquireAsync(cancellationToken: Cancel);
+        var told = 0;
+        held.HandleLostToken.Register(() => told++);
+        held.HandleLostToken.Register(static () => throw new InvalidOperationException());
+        held.HandleLostToken.Register(() => told++);
+        Outage(seconds: 25);
+        Assert.Equal(2, told);
+    }
+
+    [Fact]
+    public async Task A_callback_may_dispose_of_its_handle()
+    {
+        var held = await _lock.AcquireAsync(cancellationToken: Cancel);
+        held.HandleLostToken.Register(() =>
+        {
+            _store.IsAvailable = true;
+            held.Dispose();
+        });
+        Outage(seconds: 25);
+        Assert.NotNull(await _lock.TryAcquireAsync(cancellationToken: Cancel));
+    }
+
+    [Fact]
+    public void An_invalid_timeout_fails_the_call_and_a_cancelled_token_cancels_its_task()
+    {
+        IDistributedLock shared = _lock;
+        var (negative, cancelled) = (TimeSpan.FromSeconds(-2), new CancellationToken(canceled: true));
+        Assert.Throws<ArgumentOutOfRangeException>(() => shared.AcquireAsync(negative, Cancel).AsTask().Status);
+        Assert.Throws<ArgumentOutOfRangeException>(() => shared.TryAcquireAsync(negative, Cancel).AsTask().Status);
+        Assert.True(shared.AcquireAsync(null, cancelled).AsTask().IsCanceled);
+        Assert.True(shared.TryAcquireAsync(TimeSpan.Zero, cancelled).AsTask().IsCanceled);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private CancellationToken AcquireAndForget() => _lock.Acquire(cancellationToken: Cancel).HandleLostToken;
 
     private void Outage(int seconds)
     {
