@@ -1,14 +1,16 @@
+using System.Net.Sockets;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Toystore.Aspire.Hosting;
 
-/// <summary>Nodes that run as containers, and reach each other by the names of their resources.</summary>
+/// <summary>Nodes that run as containers.</summary>
 internal static class ContainerNodes
 {
     private const int HttpPort = 8101;
     private const int RedisPort = 7101;
     private const int PeerPort = 9101;
+    private const string Home = "/home/app";
 
     /// <summary>Returns a generated token, which the app host keeps in its user secrets.</summary>
     public static ParameterResource Token(IDistributedApplicationBuilder builder, string cluster) =>
@@ -18,13 +20,7 @@ internal static class ContainerNodes
     public static IResourceBuilder<ToystoreResource> AddTo(IResourceBuilder<ToystoreResource> cluster, int nodes, string image)
     {
         var builder = cluster.ApplicationBuilder;
-        var names = Enumerable.Range(0, nodes).Select(index => $"{cluster.Resource.Name}-{ClusterModel.IdOf(index)}").ToList();
-        var members = string.Join(
-            ';',
-            names.Select(
-                static (name, index) => $"{ClusterModel.IdOf(index)},peer={name}:{PeerPort},http={name}:{HttpPort},redis={name}:{RedisPort}"
-            )
-        );
+        var isPublished = builder.ExecutionContext.IsPublishMode;
 
         // A cluster key is 32 bytes in Base64: 42 characters, a last one of which only four bits count, and the padding.
         var key = ParameterResourceBuilderExtensions.CreateGeneratedParameter(
@@ -33,18 +29,23 @@ internal static class ContainerNodes
             secret: true,
             new GenerateParameterDefault { MinLength = 42, Special = false }
         );
-        foreach (var name in names)
+        for (var index = 0; index < nodes; index++)
         {
-            builder
-                .AddContainer(name, image)
+            var node = builder
+                .AddContainer($"{cluster.Resource.Name}-{ClusterModel.IdOf(index)}", image)
                 .WithHttpEndpoint(targetPort: HttpPort, name: ToystoreResource.Http)
                 .WithEndpoint(targetPort: RedisPort, name: ToystoreResource.Redis)
                 .WithEndpoint(targetPort: PeerPort, name: ToystoreResource.Peer)
                 .AsNodeOf(cluster)
-                .WithEnvironment("TOYSTORE_MEMBERS", members)
+                .WithEnvironment(context => context.EnvironmentVariables["TOYSTORE_MEMBERS"] = MembersOf(cluster.Resource, isPublished))
                 .WithEnvironment("TOYSTORE_REDIS", "0.0.0.0:" + RedisPort)
                 .WithEnvironment("TOYSTORE_TOKEN", ReferenceExpression.Create($"{cluster.Resource.Token!}"))
                 .WithEnvironment("TOYSTORE_CLUSTER_KEYS", ReferenceExpression.Create($"{key}A="));
+            if (isPublished && nodes > 1)
+            {
+                // A Kubernetes service forwards only the ports and protocols that it lists.
+                node.WithEndpoint(targetPort: PeerPort, scheme: "udp", name: "gossip", protocol: ProtocolType.Udp);
+            }
         }
 
         return cluster;
@@ -57,9 +58,45 @@ internal static class ContainerNodes
             var node in cluster.Resource.Nodes.Select(node => cluster.ApplicationBuilder.CreateResourceBuilder((ContainerResource)node))
         )
         {
-            node.WithVolume(VolumeNameGenerator.Generate(node, "data"), "/home/app");
+            node.WithVolume(VolumeNameGenerator.Generate(node, "data"), Home);
+            if (cluster.ApplicationBuilder.ExecutionContext.IsPublishMode)
+            {
+                // The app host may choose where to deploy after this call.
+                cluster.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>(
+                    (_, _) =>
+                    {
+                        KubernetesVolumes.Claim(node, Home);
+                        return Task.CompletedTask;
+                    }
+                );
+            }
         }
 
         return cluster;
+    }
+
+    // Each publisher has its own host names, such as store-n1-service in Kubernetes. Local containers have the names of their resources.
+    private static ReferenceExpression MembersOf(ToystoreResource cluster, bool isPublished)
+    {
+        var members = new ReferenceExpressionBuilder();
+        foreach (var (index, node) in cluster.Nodes.Index())
+        {
+            members.AppendLiteral(index == 0 ? "" : ";");
+            members.AppendLiteral(ClusterModel.IdOf(index));
+            foreach (var name in (string[])[ToystoreResource.Peer, ToystoreResource.Http, ToystoreResource.Redis])
+            {
+                var endpoint = node.GetEndpoint(name);
+                if (isPublished)
+                {
+                    members.Append($",{name}={endpoint.Property(EndpointProperty.Host)}:{endpoint.Property(EndpointProperty.TargetPort)}");
+                }
+                else
+                {
+                    members.AppendLiteral($",{name}={node.Name}:{endpoint.TargetPort}");
+                }
+            }
+        }
+
+        return members.Build();
     }
 }

@@ -11,7 +11,7 @@ public static class ToystoreHostingExtensions
 {
     /// <summary>
     /// Adds a cluster whose nodes run as local processes, on free ports of 127.0.0.1. When the application is published, they are the
-    /// containers of <see cref="AddToystoreContainers"/>.
+    /// containers of <see cref="AddToystoreContainers"/>, with the image of <see cref="WithNodeImage"/>.
     /// </summary>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the cluster, which is also its connection name.</param>
@@ -54,7 +54,7 @@ public static class ToystoreHostingExtensions
     /// <summary>Keeps the data between runs of the app host. Without this, each run starts with an empty cluster.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="path">For local processes: the directory, relative to the app host's; <c>.toystore/NAME</c> by default. Containers get
-    /// a volume each instead.</param>
+    /// a volume each instead, which in Kubernetes is a persistent volume claim.</param>
     /// <exception cref="DistributedApplicationException">The directory holds a cluster with another number of nodes.</exception>
     public static IResourceBuilder<ToystoreResource> WithDataDirectory(this IResourceBuilder<ToystoreResource> cluster, string? path = null)
     {
@@ -65,6 +65,21 @@ public static class ToystoreHostingExtensions
                 cluster,
                 Path.GetFullPath(path ?? Path.Combine(".toystore", cluster.Resource.Name), cluster.ApplicationBuilder.AppHostDirectory)
             );
+    }
+
+    /// <summary>Sets the image of the nodes' containers. Local processes are not affected.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="image">The image, with its registry and tag if it has any.</param>
+    public static IResourceBuilder<ToystoreResource> WithNodeImage(this IResourceBuilder<ToystoreResource> cluster, string image)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentException.ThrowIfNullOrWhiteSpace(image);
+        foreach (var node in cluster.Resource.Nodes.OfType<ContainerResource>())
+        {
+            cluster.ApplicationBuilder.CreateResourceBuilder(node).WithImage(image);
+        }
+
+        return cluster;
     }
 
     /// <summary>Gives all nodes a setting of <c>toystore serve</c> by its variable, such as <c>TOYSTORE_DURABILITY</c>.</summary>

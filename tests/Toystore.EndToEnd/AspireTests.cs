@@ -48,7 +48,13 @@ public sealed class AspireTests : RealProcessTests
             ("n2", "{store-token.value}", "{store-key.value}A="),
             (Variable("TOYSTORE_ID"), Variable("TOYSTORE_TOKEN"), Variable("TOYSTORE_CLUSTER_KEYS"))
         );
-        Assert.Equal("n3,peer=store-n3:9101,http=store-n3:8101,redis=store-n3:7101", Variable("TOYSTORE_MEMBERS")!.Split(';')[2]);
+        static string Address(string name) => $"{name}={{store-n3.bindings.{name}.host}}:{{store-n3.bindings.{name}.targetPort}}";
+        Assert.Equal($"n3,{Address("peer")},{Address("http")},{Address("redis")}", Variable("TOYSTORE_MEMBERS")!.Split(';')[2]);
+        Assert.Equal(
+            ["8101/tcp", "7101/tcp", "9101/tcp", "9101/udp"],
+            from binding in node.GetProperty("bindings").EnumerateObject()
+            select $"{binding.Value.GetProperty("targetPort")}/{binding.Value.GetProperty("protocol")}"
+        );
         Assert.EndsWith(
             "{store-n3.bindings.http.port},password={store-token.value},ringInterval=",
             client.GetProperty("STORE_TOYSTORE").GetString(),
@@ -58,6 +64,19 @@ public sealed class AspireTests : RealProcessTests
             "{store-n3.bindings.redis.port},password={store-token.value}",
             resources.GetProperty("store").GetProperty("connectionString").GetString(),
             StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("emptyDir", "store-n2-data")]
+    [InlineData("pvc", "pvc")]
+    public async Task In_Kubernetes_a_node_gets_a_claim_unless_the_app_host_has_chosen_its_storage(string storage, string expected)
+    {
+        string[] publish = ["--operation", "publish", "--publisher", "manifest", "--output-path", Path.Combine(Root, "manifest.json")];
+        var host = Keep(RunningProcess.Start(Dotnet.Host, [Dotnet.KubernetesHostDll, "--Storage", storage, .. publish], directory: Root));
+        Assert.Contains(
+            $"store-n2 runs registry.example:5000/toystore:1 with /home/app on {expected}",
+            (await host.EndAsync(Cancel)).Expect(0).Output.Split('\n')
         );
     }
 

@@ -25,6 +25,9 @@ internal static class Dotnet
     /// <summary>The sample app host.</summary>
     public static string AppHostDll { get; } = Built("AppHostDll");
 
+    /// <summary>The app host with a stand-in for Kubernetes.</summary>
+    public static string KubernetesHostDll { get; } = Built("KubernetesHostDll");
+
     /// <summary>The folder of the checkout that these tests were built from.</summary>
     public static string Repository { get; } = FindRepository();
 
