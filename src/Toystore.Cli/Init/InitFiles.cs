@@ -102,7 +102,7 @@ internal sealed class InitFiles(string directory)
               "clusterId": "{{new Guid(RandomNumberGenerator.GetBytes(16))}}",
               "staleReads": "on",
               "redisMode": "standalone",
-              "sentinelPort": 6101,
+              "sentinelPort": {{plan.SentinelPort}},
               "policies": [ { "prefix": "", "policy": "replace" } ],
               "members": [
                 {{string.Join(

@@ -35,6 +35,12 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
     /// <summary>The Kubernetes namespace, which is part of the pods' names for clients in other namespaces.</summary>
     public string Namespace { get; private init; } = "default";
 
+    /// <summary>
+    /// The port on which the nodes listen as Sentinels. They report each other's at the same distance from the announced Redis port, and
+    /// Kubernetes has no node ports 1000 below those.
+    /// </summary>
+    public int SentinelPort => Kind == InitKind.Kubernetes && PublicHost is not null ? 7001 : 6101;
+
     /// <summary>The members. Each listens at the default ports, whatever addresses it announces to clients.</summary>
     public IReadOnlyList<ServeMember> Members =>
         [
@@ -132,6 +138,9 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
                 Namespace = text,
             }
         : throw new UsageException($"--namespace is '{text}': write 1 to 63 lower-case letters and digits, with dashes only between them.");
+
+    /// <summary>Returns the address at which clients reach the Sentinel of a member.</summary>
+    public NodeAddress SentinelOf(ServeMember member) => new(member.Redis!.Host, member.Redis.Port + SentinelPort - 7101);
 
     // On one host the members need a port each. Kubernetes publishes ports from 30000 on.
     private NodeAddress ForClients(int index, int port, int nodePort) =>

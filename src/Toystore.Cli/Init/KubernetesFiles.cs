@@ -41,7 +41,10 @@ internal static class KubernetesFiles
                 new InitFile(
                     "toystore.yaml",
                     "StatefulSet, services and disruption budget",
-                    Manifests(plan.Hosts.Count) + string.Concat(plan.PublicHost is null ? [] : plan.Members.Select(NodePorts))
+                    Manifests(plan)
+                        + string.Concat(
+                            plan.PublicHost is null ? [] : plan.Members.Select((member, index) => NodePorts(plan, member, index))
+                        )
                 ),
                 new InitFile(
                     "kustomization.yaml",
@@ -73,7 +76,7 @@ internal static class KubernetesFiles
                 Applications find the cluster at http://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
                 For a namespace other than {plan.Namespace}, or clients outside Kubernetes, run init with --namespace or --announce.
                 """
-            : $"Applications find the cluster at http://{plan.Members[0].Http}, and Redis clients at {plan.Members[0].Redis}. Each further node has the next port.";
+            : $"Applications find the cluster at http://{plan.Members[0].Http}, Redis clients at {plan.Members[0].Redis}, and Sentinel clients at {plan.SentinelOf(plan.Members[0])}. Each further node has the next port.";
 
     private static string Kustomization(string space) =>
         $"""
@@ -91,7 +94,7 @@ internal static class KubernetesFiles
                 env: toystore.env # unlike `envs`, this also works with the kubectl of Debian 12
             """;
 
-    private static string NodePorts(ServeMember member, int index) =>
+    private static string NodePorts(InitPlan plan, ServeMember member, int index) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
@@ -110,10 +113,11 @@ internal static class KubernetesFiles
               ports:
                 - { name: http, port: 8101, nodePort: {{member.Http!.Port}} }
                 - { name: redis, port: 7101, nodePort: {{member.Redis!.Port}} }
+                - { name: sentinel, port: {{plan.SentinelPort}}, nodePort: {{plan.SentinelOf(member).Port}} }
             """
         );
 
-    private static string Manifests(int nodes) =>
+    private static string Manifests(InitPlan plan) =>
         $$"""
             # Gives each pod a name even before it is ready, because a node is not ready until it has found the others.
             apiVersion: v1
@@ -128,7 +132,7 @@ internal static class KubernetesFiles
               ports:
                 - { name: http, port: 8101 }
                 - { name: redis, port: 7101 }
-                - { name: sentinel, port: 6101 }
+                - { name: sentinel, port: {{plan.SentinelPort}} }
                 - { name: peers, port: 9101 }
                 - { name: gossip, port: 9101, protocol: UDP }
             ---
@@ -143,7 +147,7 @@ internal static class KubernetesFiles
               ports:
                 - { name: http, port: 8101 }
                 - { name: redis, port: 7101 }
-                - { name: sentinel, port: 6101 }
+                - { name: sentinel, port: 6101, targetPort: sentinel }
             ---
             apiVersion: policy/v1
             kind: PodDisruptionBudget
@@ -162,7 +166,7 @@ internal static class KubernetesFiles
               labels: { app: toystore }
             spec:
               serviceName: toystore
-              replicas: {{nodes.ToString(CultureInfo.InvariantCulture)}} # the members in cluster.json
+              replicas: {{plan.Hosts.Count.ToString(CultureInfo.InvariantCulture)}} # the members in cluster.json
               podManagementPolicy: Parallel
               updateStrategy: { type: OnDelete } # a rolling update would ignore the disruption budget: use restart.sh
               selector:
@@ -198,10 +202,10 @@ internal static class KubernetesFiles
                       ports:
                         - { name: http, containerPort: 8101 }
                         - { name: redis, containerPort: 7101 }
-                        - { name: sentinel, containerPort: 6101 }
+                        - { name: sentinel, containerPort: {{plan.SentinelPort}} }
                         - { name: peers, containerPort: 9101 }
                         - { name: gossip, containerPort: 9101, protocol: UDP }
-                      startupProbe:
+                      startupProbe: # the health checks answer plain HTTP even with a certificate, so no probe needs a scheme
                         httpGet: { path: /health/startup, port: http }
                         periodSeconds: 2
                         failureThreshold: 300

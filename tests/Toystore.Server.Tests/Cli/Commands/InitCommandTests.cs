@@ -138,13 +138,19 @@ public sealed class InitCommandTests : IDisposable
     {
         await InitAsync(0, "--for", "kubernetes", "--announce", "10.0.0.9");
         Assert.Equal(
-            ["toystore-0 8101 30801 7101 30701", "toystore-1 8101 30802 7101 30702", "toystore-2 8101 30803 7101 30703"],
+            [
+                "toystore-0 8101 30801 7101 30701 7001 30601",
+                "toystore-1 8101 30802 7101 30702 7001 30602",
+                "toystore-2 8101 30803 7101 30703 7001 30603",
+            ],
             from manifest in Yaml("toystore.yaml")
             let spec = (YamlMappingNode)manifest["spec"]
             where spec.Children.TryGetValue("type", out var type) && Text(type) == "NodePort"
             let ports = ((YamlSequenceNode)spec["ports"]).Select(port => $"{port["port"]} {port["nodePort"]}")
             select $"{spec["selector"]["statefulset.kubernetes.io/pod-name"]} {string.Join(' ', ports)}"
         );
+        Assert.Contains("\"sentinelPort\": 7001", File.ReadAllText(In("cluster.json")), StringComparison.Ordinal);
+        Assert.Contains("name: sentinel, containerPort: 7001", File.ReadAllText(In("toystore.yaml")), StringComparison.Ordinal);
     }
 
     [Fact]
