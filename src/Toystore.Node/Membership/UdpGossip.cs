@@ -28,6 +28,7 @@ internal sealed class UdpGossip(
     private const int PacketBytesMax = 65_507;
     private const int SendersRememberedMax = 4096;
     private const int AddressesMax = 4;
+    private const int SioUdpConnReset = unchecked((int)0x9800000C);
 
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
 
@@ -125,6 +126,12 @@ internal sealed class UdpGossip(
                 socket.DualMode = true;
             }
 
+            if (OperatingSystem.IsWindows())
+            {
+                // By default, Windows fails a receive for each packet that was sent to a closed port, such as that of a dead member.
+                socket.IOControl(SioUdpConnReset, new byte[sizeof(int)], null);
+            }
+
             socket.Blocking = false;
             socket.Bind(here);
             return socket;
@@ -175,7 +182,7 @@ internal sealed class UdpGossip(
                     return;
                 }
 
-                // Some systems report here that an earlier packet was refused. Or the machine is out of memory for the moment.
+                // The machine may be out of memory for the moment.
                 await Task.Delay(PauseAfterError, time, CancellationToken.None);
             }
         }
