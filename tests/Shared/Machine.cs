@@ -32,7 +32,7 @@ internal static class Machine
     public static string RequireProgram(params string[] programs)
     {
         var path = Find(programs);
-        Require(path is not null, $"This test needs {programs[0]}. ./check installs it, or prints the command that does.");
+        Require(path is not null, $"This test needs {programs[0]}. tests/install-tools installs it, or prints the command that does.");
         return path;
     }
 
@@ -50,6 +50,10 @@ internal static class Machine
     /// <summary>Ends the test with this reason unless the machine has what it needs.</summary>
     public static void Require([DoesNotReturnIf(false)] bool isAvailable, string reason)
     {
+        Assert.False(
+            Environment.GetEnvironmentVariable("CHECK_SDK_ONLY") == "true",
+            $"./check may need only the .NET SDK, so add [Integration] to this test, or remove its [Smoke]. {reason}"
+        );
         Assert.True(isAvailable || Environment.GetEnvironmentVariable("CI") != "true", $"{reason} With CI=true, it may not be skipped.");
         Assert.SkipUnless(isAvailable, reason);
     }

@@ -43,6 +43,7 @@ public sealed class AtomicTests : LocalClusterTests
     }
 
     [Fact]
+    [Smoke]
     public async Task No_number_is_won_twice_and_no_transfer_is_there_in_part_when_partitions_come_and_heal()
     {
         var dev = await StartAsync();

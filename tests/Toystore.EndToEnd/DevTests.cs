@@ -99,6 +99,7 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
+    [Smoke]
     public async Task Both_sides_of_a_cut_take_writes_and_both_are_there_when_it_is_healed()
     {
         var dev = await StartAsync();

@@ -4,7 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// The set-up of <c>./check</c>, on a PATH that lacks <c>redis-server</c> and <c>kubectl</c>. Its <c>apt-get</c> only creates the programs.
+/// The set-up of <c>./check rest</c>, on a PATH without <c>redis-server</c> and <c>kubectl</c>. Its <c>apt-get</c> only creates them.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class InstallToolsTests : RealProcessTests

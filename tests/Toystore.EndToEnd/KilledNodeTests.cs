@@ -6,6 +6,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>One node less is nothing to those who use the others.</summary>
+[Smoke]
 public sealed class KilledNodeTests : RealProcessTests
 {
     private const int WorkersPerNode = 3;

@@ -165,7 +165,7 @@ public sealed class RedisTests : RealProcessTests
     )
     {
         var python = await Start(Machine.RequireProgram("/usr/bin/python3"), ["-c", "import redis"]).EndAsync(Cancel);
-        Machine.Require(python.ExitCode == 0, "This test needs Python's redis. ./check installs it, or prints the command that does.");
+        Machine.Require(python.ExitCode == 0, "This test needs Python's redis. ./check rest installs it, or prints the command that does.");
         var folder = Directory.CreateDirectory(Path.Combine(Root, "clients")).FullName;
         foreach (var file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Redis", "clients")))
         {

@@ -7,6 +7,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Dynamo §4.4: concurrent writes are kept side by side until somebody who has seen them resolves them.</summary>
+[Smoke]
 public sealed class SiblingTests : RealProcessTests
 {
     [Fact]

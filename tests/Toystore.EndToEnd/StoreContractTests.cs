@@ -21,6 +21,7 @@ public sealed class StoreContractTests : RealProcessTests
     }
 
     [Fact]
+    [Smoke]
     public async Task A_node_in_this_process_keeps_the_contract()
     {
         var builder = Host.CreateApplicationBuilder();

@@ -116,7 +116,10 @@ public sealed class WatchTests : RealProcessTests
     public async Task The_client_side_cache_of_redis_py_serves_reads_and_drops_what_another_node_has_changed()
     {
         var python = Path.Combine(Machine.Cache, "redis-py", "bin", "python");
-        Machine.Require(File.Exists(python), "This test needs redis-py 5.1 or later. ./check installs it where micromamba is on the PATH.");
+        Machine.Require(
+            File.Exists(python),
+            "This test needs redis-py 5.1 or later. ./check rest installs it where micromamba is on the PATH."
+        );
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsStandalone = true });
         var script = Path.Combine(AppContext.BaseDirectory, "Programs", "single", "client_cache.py");
         (await Keep(RunningProcess.Start(python, [script, $"{cluster[1].RedisPort}", $"{cluster[2].RedisPort}"])).EndAsync(Cancel)).Expect(

@@ -70,7 +70,10 @@ public sealed class QueueProgramTests : RealProcessTests
     private async Task<string> CopyProgramsAsync()
     {
         var python = await Keep(RunningProcess.Start(Machine.RequireProgram(Python), ["-c", "import celery, rq"])).EndAsync(Cancel);
-        Machine.Require(python.ExitCode == 0, "This test needs Celery and RQ. ./check installs them, or prints the command that does.");
+        Machine.Require(
+            python.ExitCode == 0,
+            "This test needs Celery and RQ. ./check rest installs them, or prints the command that does."
+        );
         var folder = Directory.CreateDirectory(Path.Combine(Root, "queues")).FullName;
         foreach (var file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Programs", "queues")))
         {

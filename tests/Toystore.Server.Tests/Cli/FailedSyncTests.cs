@@ -13,6 +13,7 @@ namespace Toystore.Tests.Cli;
 
 /// <summary>A failed sync of a file is an error that names the file, and nothing is left that looks written.</summary>
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed class FailedSyncTests : IDisposable
 {
     private readonly FailingDisk _disk = new();

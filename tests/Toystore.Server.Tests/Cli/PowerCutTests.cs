@@ -10,6 +10,7 @@ namespace Toystore.Tests.Cli;
 
 /// <summary>The files that the command line writes survive a power cut.</summary>
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed class PowerCutTests : IDisposable
 {
     private readonly PowerCutDisk _disk = new();

@@ -5,6 +5,7 @@ using Toystore.Tests.Abstractions.Sockets;
 
 namespace Toystore.Tests.Client;
 
+[Integration]
 public sealed class NodeSenderTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

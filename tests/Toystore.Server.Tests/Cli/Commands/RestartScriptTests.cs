@@ -6,6 +6,7 @@ namespace Toystore.Tests.Cli.Commands;
 
 /// <summary>The <c>restart.sh</c> of <c>toystore init</c>, with a script in the place of kubectl.</summary>
 [UnsupportedOSPlatform("windows")]
+[Integration]
 public sealed class RestartScriptTests
 {
     // An evicted pod is seen four times: still ready while it terminates, gone, starting, and ready.

@@ -167,6 +167,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
+    [Integration]
     public async Task A_name_that_is_not_utf8_is_a_failure_and_not_a_link()
     {
         await using var node = await StoreAsync();

@@ -4,6 +4,7 @@ using Toystore.Sockets;
 
 namespace Toystore.Tests.Abstractions.Sockets;
 
+[Integration]
 public sealed class HappyEyeballsTests
 {
     private static readonly IPAddress First = IPAddress.Parse("127.0.0.2");

@@ -6,6 +6,7 @@ using Toystore.Tests.Abstractions.Sockets;
 
 namespace Toystore.Tests.Node.Peers;
 
+[Integration]
 public sealed class TcpTransportTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Node.Sockets;
 
+[Integration]
 public sealed class SocketLoopTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();
