@@ -24,6 +24,10 @@ internal static class ExportCommand
                 $"Instead of DIR: redis://[USER@]HOST:PORT[/DB] (rediss:// for TLS; the password in {RedisAddress.PasswordVariable}), FILE.rdb, FILE.jsonl for one line of JSON per key, or - for such lines on standard output.",
             HelpName = "PLACE",
         };
+        var valkey = new Option<bool>("--valkey")
+        {
+            Description = "Write FILE.rdb for Valkey 9 instead of Redis. The two differ only in hash fields that expire.",
+        };
         var authority = RedisConnection.AuthorityOption();
         var prefix = new Option<string?>("--prefix")
         {
@@ -47,6 +51,7 @@ internal static class ExportCommand
         {
             directory,
             to,
+            valkey,
             authority,
             prefix,
             database,
@@ -101,7 +106,9 @@ internal static class ExportCommand
             await using var redis = address is null
                 ? null
                 : await RedisConnection.OpenAsync(address, parsed.GetValue(authority), client, cancellationToken);
-            var sink = redis is null ? FileSink(place, terminal, report) : new RedisForm(new RedisSink(redis, report), report);
+            var sink = redis is null
+                ? FileSink(place, parsed.GetValue(valkey), terminal, report)
+                : new RedisForm(new RedisSink(redis, report), report);
             var keys = new ClusterSource(client, options, reads, retries)
             {
                 Only = parsed.GetValue(database) ?? (address?.Database is null ? null : 0),
@@ -119,12 +126,12 @@ internal static class ExportCommand
         return command;
     }
 
-    private static IKeySink FileSink(string place, Terminal terminal, MoveReport report) =>
+    private static IKeySink FileSink(string place, bool isForValkey, Terminal terminal, MoveReport report) =>
         Path.GetExtension(place).ToUpperInvariant() switch
         {
             _ when place == "-" => new LinesSink(terminal.OpenOutput(), report),
             ".JSONL" => new LinesSink(new NewFile(place), report),
-            ".RDB" => new RedisForm(new RdbSink(new NewFile(place), report), report),
+            ".RDB" => new RedisForm(new RdbSink(new NewFile(place), report, isForValkey), report),
             _ => throw new UsageException("--to takes redis://HOST:PORT, FILE.rdb, FILE.jsonl, or -. To export to a directory, omit --to."),
         };
 

@@ -6,13 +6,13 @@ using static Toystore.Commands.StoreCommand;
 namespace Toystore.Commands.Rdb;
 
 /// <summary>
-/// The commands <c>DUMP</c> and <c>RESTORE</c>, whose payloads pass to and from Redis and Valkey.
+/// The commands <c>DUMP</c> and <c>RESTORE</c>, whose payloads pass to and from Redis and Valkey. The two refuse each other's
+/// encoding of expiring fields: <c>RESTORE</c> reads both, and <c>DUMP</c> writes that of Redis.
 /// <code>u8 RdbCode | the value, as in an RDB file | u16 version | u64 checksum of all before</code>
 /// </summary>
 internal static class DumpCommands
 {
     private const int TrailerBytes = sizeof(ushort) + sizeof(ulong);
-    private const int FirstOfValkey = 80;
 
     private static readonly Reply BadFormat = new Reply.Error("ERR Bad data format");
 
@@ -104,7 +104,7 @@ internal static class DumpCommands
         {
             using var bytes = new MemoryStream(payload[..^TrailerBytes].ToArray());
             var input = new RdbInput(bytes, keys.ValueBytesMax);
-            var code = input.Code(isValkey: BinaryPrimitives.ReadUInt16LittleEndian(payload[^TrailerBytes..]) >= FirstOfValkey);
+            var code = input.Code(isValkey: BinaryPrimitives.ReadUInt16LittleEndian(payload[^TrailerBytes..]) >= RdbValues.VersionOfValkey);
             Read(keys, key, input, code, milliseconds == 0 ? null : moment);
             return input.Left == 0 ? Reply.Ok : throw new CommandException(BadFormat);
         }

@@ -6,7 +6,7 @@ namespace Toystore.Commands.Rdb;
 internal sealed class RdbOutput(Stream file)
 {
     /// <summary>Writes the beginning of a record.</summary>
-    public void Code(RdbCode code) => file.WriteByte((byte)code);
+    public void Code(RdbCode code) => file.WriteByte((byte)((int)code & 0xFF));
 
     /// <summary>Writes bytes as they are.</summary>
     public void Bytes(ReadOnlySpan<byte> bytes) => file.Write(bytes);

@@ -9,6 +9,9 @@ internal static class RdbValues
     /// <summary>The version that has <see cref="RdbCode.ExpiringHash"/>, which Redis reads from 7.4 on.</summary>
     public const int VersionOfFieldExpiry = 12;
 
+    /// <summary>The version that has <see cref="RdbCode.ValkeyExpiringHash"/>, which Valkey reads from 9.0 on.</summary>
+    public const int VersionOfValkey = 80;
+
     /// <summary>Returns the code of a collection. <paramref name="hasExpiring"/>: true for a hash with fields that expire.</summary>
     public static RdbCode CodeOf(CollectionType type, bool hasExpiring) =>
         type switch
@@ -61,6 +64,11 @@ internal static class RdbValues
             if (code is RdbCode.Hash or RdbCode.ExpiringHash)
             {
                 output.String(element.Value.Span);
+            }
+            else if (code == RdbCode.ValkeyExpiringHash)
+            {
+                output.String(element.Value.Span);
+                output.Integer(element.ExpiresAt?.ToUnixTimeMilliseconds() ?? -1);
             }
             else if (code == RdbCode.SortedSet)
             {

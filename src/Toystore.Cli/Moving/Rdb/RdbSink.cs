@@ -14,18 +14,22 @@ internal sealed class RdbSink : IKeySink
     private readonly NewFile _file;
     private readonly MoveReport _report;
     private readonly RdbOutput _output;
+    private readonly bool _isForValkey;
     private OpenCollection _open = new(default, 0, 0);
     private int _database;
     private bool _hasFieldExpiry;
 
-    /// <summary>Begins the file.</summary>
-    public RdbSink(NewFile file, MoveReport report)
+    /// <summary>Begins the file. Redis and Valkey encode expiring fields differently; without those, both read either file.</summary>
+    public RdbSink(NewFile file, MoveReport report, bool isForValkey = false)
     {
+        _isForValkey = isForValkey;
         (_file, _report, _output) = (file, report, new RdbOutput(file.Stream));
         WriteHeader();
         _output.Code(RdbCode.Database);
         _output.Length(0);
     }
+
+    private RdbCode ExpiringHash => _isForValkey ? RdbCode.ValkeyExpiringHash : RdbCode.ExpiringHash;
 
     /// <inheritdoc/>
     public ValueTask WriteAsync(KeyPart part, CancellationToken cancellationToken)
@@ -72,6 +76,10 @@ internal sealed class RdbSink : IKeySink
 
         _output.Integer((long)checksum);
         _file.Commit();
+        if (_hasFieldExpiry && !_isForValkey)
+        {
+            _report.Remark("The file has hash fields that expire, so it needs Redis 7.4 or later. For Valkey, export with --valkey.");
+        }
     }
 
     /// <inheritdoc/>
@@ -81,12 +89,14 @@ internal sealed class RdbSink : IKeySink
         return default;
     }
 
-    private void WriteHeader() =>
-        _output.Bytes(
-            Encoding.ASCII.GetBytes(
-                FormattableString.Invariant($"REDIS{(_hasFieldExpiry ? RdbValues.VersionOfFieldExpiry : RdbValues.Version):d4}")
-            )
-        );
+    private void WriteHeader()
+    {
+        var header =
+            !_hasFieldExpiry ? $"REDIS{RdbValues.Version:d4}"
+            : _isForValkey ? $"VALKEY{RdbValues.VersionOfValkey:d3}"
+            : $"REDIS{RdbValues.VersionOfFieldExpiry:d4}";
+        _output.Bytes(Encoding.ASCII.GetBytes(header));
+    }
 
     private void Begin(RdbCode code, ReadOnlyMemory<byte> name, DateTimeOffset? expiresAt)
     {
@@ -103,14 +113,15 @@ internal sealed class RdbSink : IKeySink
     private void Write(KeyPart.Page page)
     {
         var (file, elements) = (_file.Stream, page.Elements);
-        var code = RdbValues.CodeOf(page.Type, elements.Any(static field => field.ExpiresAt is not null));
+        var hasExpiring = page.Type == CollectionType.Hash && elements.Any(static field => field.ExpiresAt is not null);
+        var code = hasExpiring ? ExpiringHash : RdbValues.CodeOf(page.Type, hasExpiring: false);
         var size = RdbValues.SizeOf(code, elements.Count);
-        _hasFieldExpiry |= code == RdbCode.ExpiringHash;
+        _hasFieldExpiry |= hasExpiring;
         if (page.IsFirst)
         {
             Open(page, code, page.IsLast ? size : null);
         }
-        else if (code == RdbCode.ExpiringHash && _open.Code != code)
+        else if (hasExpiring && _open.Code != code)
         {
             Reopen(page);
         }
@@ -166,7 +177,7 @@ internal sealed class RdbSink : IKeySink
         file.CopyTo(spool);
         file.SetLength(before.Start);
         spool.Position = 0;
-        Open(page, RdbCode.ExpiringHash, size: null);
+        Open(page, ExpiringHash, size: null);
         RdbValues.Write(_output, _open.Code, new RdbCollection(new RdbInput(spool, ReadLimits.ValueBytesMax), RdbCode.Hash).Elements());
         (_open.Size, _open.Elements, _open.Bytes) = (before.Size, before.Elements, before.Bytes);
     }

@@ -104,7 +104,7 @@ internal sealed class RedisSink(RedisConnection server, MoveReport report) : Ser
         catch (RedisServerException)
         {
             _report.LeaveOut(
-                "Redis refuses HPEXPIREAT, which needs Redis 7.4 or later. These hashes are exported, but their fields will not expire.",
+                "Redis refuses HPEXPIREAT, which needs Redis 7.4 or Valkey 9. These hashes are exported, but their fields will not expire.",
                 page.Name
             );
         }

@@ -33,6 +33,7 @@ public sealed class FileSinkTests : IDisposable
 
     [Theory]
     [InlineData("keys.rdb")]
+    [InlineData("valkey.rdb")]
     [InlineData("keys.jsonl")]
     public async Task Databases_and_the_expiries_of_fields_are_written_and_read(string name)
     {
@@ -56,6 +57,20 @@ public sealed class FileSinkTests : IDisposable
         var (first, broken) = (All(1001)[1], new KeyPart.Broken(Bytes("hash"), "Gone."));
         Assert.Equal(Show([.. All(1), .. All(2)]), await ReadAsync(await WriteAsync(name, [.. All(1), first, broken, .. All(2)]), name));
         Assert.Equal(["hash"], Assert.Single(_report.LeftOut).Names);
+    }
+
+    // The expected value has the layout of a DUMP by Valkey 9.1: the count, then the name, value and expiry of each field.
+    [Fact]
+    public async Task A_file_for_valkey_has_its_header_and_its_encoding_of_expiring_fields()
+    {
+        var expiring = CollectionElement.Field("a", "b") with { ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(0x05A2_CB90_656A) };
+        var file = await WriteAsync("valkey.rdb", Collection("h", CollectionType.Hash, [expiring, CollectionElement.Field("c", "d")]));
+        Assert.Equal("VALKEY080", Encoding.ASCII.GetString(file[..9]));
+        Assert.EndsWith(
+            "160168" + "02016101626A6590CBA205000001630164FFFFFFFFFFFFFFFF",
+            Convert.ToHexString(file[..^9]),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -174,7 +189,7 @@ public sealed class FileSinkTests : IDisposable
     {
         var path = Path.Combine(_directory, name);
         IKeySink sink = name.EndsWith(".rdb", StringComparison.Ordinal)
-            ? new RedisForm(new RdbSink(new NewFile(path), _report), _report)
+            ? new RedisForm(new RdbSink(new NewFile(path), _report, isForValkey: name == "valkey.rdb"), _report)
             : new LinesSink(new NewFile(path), _report);
         await MoveAsync(parts, sink, _report);
         return await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
