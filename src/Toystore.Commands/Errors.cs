@@ -138,7 +138,8 @@ internal static class Errors
             text.Append(CultureInfo.InvariantCulture, $"'{Shown(request.Text(i), 128 - text.Length)}' ");
         }
 
-        return new Reply.Error($"ERR unknown command '{Shown(request.Text(0))}', with args beginning with: {text}");
+        var arguments = request.Count > 1 ? $", with args beginning with: {text}" : "";
+        return new Reply.Error($"ERR unknown command '{Shown(request.Text(0))}'{arguments}");
     }
 
     /// <summary>Returns text on a single line, up to its first zero character.</summary>

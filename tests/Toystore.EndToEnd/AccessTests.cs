@@ -142,7 +142,7 @@ public sealed class AccessTests : RealProcessTests
         ];
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Token = Token });
         var port = FreePorts.Take(1)[0];
-        Keep(await RealRedis.StartAsync(port, Root, Cancel, "--requirepass", Token));
+        Keep(await RealRedis.StartNewestAsync(port, Root, Cancel, "--requirepass", Token));
         using var redis = await RawRedis.ConnectAsync(port, Cancel);
         using var toystore = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
         foreach (var request in requests)

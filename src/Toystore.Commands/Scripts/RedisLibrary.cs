@@ -68,7 +68,7 @@ internal static class RedisLibrary
 
     // All writes reach all owners, whatever a script asks for.
     private static LuaValue SetReplication(LuaCall call) =>
-        call.Count != 1 ? throw Failure(call, "ERR redis.set_repl() requires two arguments.")
+        call.Count != 1 ? throw Failure(call, "ERR redis.set_repl() requires one argument.")
         : call[1].Number is < 0 or > ReplicateAll
             ? throw Failure(call, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
         : call.Results();

@@ -2,7 +2,7 @@ using Toystore.Commands.Scripts.Lua;
 
 namespace Toystore.Commands.Scripts;
 
-/// <summary>The global variables of scripts. They are read-only to any depth, as in Redis 7, so all runs share them.</summary>
+/// <summary>The global variables of scripts. They are read-only to any depth, as in Redis, so all runs share them.</summary>
 internal static class ScriptGlobals
 {
     /// <summary>The table <c>_G</c>. <c>KEYS</c> and <c>ARGV</c> are found through its metatable.</summary>
@@ -18,6 +18,7 @@ internal static class ScriptGlobals
             ("cjson", LuaTable.Library(("decode", JsonDecoder.Decode), ("encode", JsonEncoder.Encode)).And(("null", LuaValue.JsonNull))),
             ("cmsgpack", MessagePackLibrary.Table),
             ("math", MathLibrary.Table),
+            ("os", LuaTable.Library(("clock", static call => call.Budget.SecondsSpent))),
             ("redis", RedisLibrary.Table),
             ("string", StringLibrary.Table),
             ("struct", StructLibrary.Table),

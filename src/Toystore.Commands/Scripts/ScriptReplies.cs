@@ -4,7 +4,7 @@ using Toystore.Commands.Scripts.Lua;
 
 namespace Toystore.Commands.Scripts;
 
-/// <summary>Conversions between replies and values of Lua, by the rules of Redis 7.0 for the version that a script has chosen.</summary>
+/// <summary>Conversions between replies and values of Lua, by the rules of Redis for the version that a script has chosen.</summary>
 internal static class ScriptReplies
 {
     /// <summary>The depth to which the tables that a script returns may nest.</summary>

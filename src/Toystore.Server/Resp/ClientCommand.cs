@@ -46,7 +46,7 @@ internal sealed class ClientCommand(Connections connections)
                 connections.Resume();
                 return Reply.Ok;
             case "NO-EVICT" or "NO-TOUCH" when words == 3:
-                return Reply.Ok;
+                return request.Is(2, "ON"u8) || request.Is(2, "OFF"u8) ? Reply.Ok : Errors.Syntax;
             case "ID"
             or "GETNAME"
             or "SETNAME"
@@ -68,7 +68,7 @@ internal sealed class ClientCommand(Connections connections)
     private string Line(RespSession session) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db={session.Database} sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} cmd={session.LastCommand} user={session.Caller.Name} redir={session.Tracking?.Options.Redirect ?? -1} resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
+            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db={session.Database} sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} watch={(session.IsWatching ? session.Watched.Count : 0)} cmd={session.LastCommand} user={session.Caller.Name} redir={session.Tracking?.Options.Redirect ?? -1} resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
         );
 
     private static string FlagOf(RespSession session) =>

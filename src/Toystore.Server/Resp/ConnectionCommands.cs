@@ -89,7 +89,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
 
     private static Reply Unknown { get; } =
         new Reply.Error(
-            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
+            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
         );
 
     private bool AsksNobody => access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced);

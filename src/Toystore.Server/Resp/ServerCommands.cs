@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 
@@ -16,22 +15,6 @@ internal sealed class ServerCommands(
 {
     private static readonly string[] Objects = ["ENCODING", "REFCOUNT", "IDLETIME", "FREQ"];
 
-    private (string Name, string Value)[] Settings =>
-        [
-            ("appendonly", "yes"),
-            ("cluster-enabled", role.IsCluster ? "yes" : "no"),
-            ("databases", role.DatabaseCount.ToString(CultureInfo.InvariantCulture)),
-            ("maxmemory", "0"),
-            ("maxmemory-policy", "noeviction"),
-            (Notifications.Setting, notifications.Flags),
-            ("replica-read-only", "no"),
-            ("save", ""),
-            ("slave-read-only", "no"),
-            ("slowlog-log-slower-than", "10000"),
-            ("slowlog-max-len", "128"),
-            ("timeout", "0"),
-        ];
-
     public IEnumerable<Command> All =>
         [
             new("time", 1, (_, _) => new(NodeCommands.TimeOf(time.GetUtcNow()))),
@@ -48,21 +31,7 @@ internal sealed class ServerCommands(
                     ("LIST [FILTERBY (ACLCAT <category>|PATTERN <pattern>|MODULE <name>)]", "Return the names of commands."),
                 ],
             },
-            new("config", -2, (_, request) =>
-                request.Count == 4
-                && request.Is(1, "SET"u8)
-                && request.Text(2).Equals(Notifications.Setting, StringComparison.OrdinalIgnoreCase)
-                    ? notifications.SetAsync(request.Text(3))
-                    : new ValueTask<Reply>(Config(request))
-            )
-            {
-                Subcommands =
-                [
-                    ("GET <pattern> [...]", "Return settings that clients ask for."),
-                    ("RESETSTAT", "Reset the statistics of INFO."),
-                    ("SET notify-keyspace-events <flags>", "Choose the keyspace notifications for the subscribers at this node."),
-                ],
-            },
+            new ConfigCommand(info, role, notifications).Command,
             new("object", -2, ObjectAsync)
             {
                 KeyFirst = 2,
@@ -125,7 +94,7 @@ internal sealed class ServerCommands(
                         Enumerable
                             .Range(2, request.Count - 2)
                             .Select(index => commands().Find(request[index].Span))
-                            .Select(static command => command is null ? Reply.NullArray.Instance : CommandDescription.Of(command))
+                            .Select(static command => command is null ? Reply.Null.Instance : CommandDescription.Of(command))
                             .Select(new ReplyLimit().Admit)
                     );
             case "DOCS":
@@ -171,8 +140,6 @@ internal sealed class ServerCommands(
         new([
             Reply.Of("summary"),
             Reply.Of("As in Redis, except for the differences in docs/redis.md."),
-            Reply.Of("since"),
-            Reply.Of("7.0.0"),
             Reply.Of("group"),
             Reply.Of(command.Store?.Group ?? "server"),
         ]);
@@ -195,31 +162,7 @@ internal sealed class ServerCommands(
             keys.Add(new Reply.Bulk(request[key + 2].ToArray()));
         }
 
-        return keys.Count == 0 ? new Reply.Error("ERR The command has no key arguments") : new Reply.Array(keys);
-    }
-
-    private Reply Config(RespRequest request)
-    {
-        if (request.Is(1, "GET"u8) && request.Count > 2)
-        {
-            var matcher = new NameMatcher();
-            var found = Settings.Where(setting =>
-                Enumerable
-                    .Range(2, request.Count - 2)
-                    .Any(index => matcher.Matches(request.Word(index), Encoding.UTF8.GetBytes(setting.Name)))
-            );
-            return new Reply.Map([.. found.SelectMany(setting => (Reply[])[Reply.Of(setting.Name), Reply.Of(setting.Value)])]);
-        }
-
-        if (request.Is(1, "RESETSTAT"u8) && request.Count == 2)
-        {
-            info.Reset();
-            return Reply.Ok;
-        }
-
-        return request.Is(1, "SET"u8) || request.Is(1, "REWRITE"u8)
-            ? new Reply.Error("ERR A node's settings are fixed at its start: toystore serve --help")
-            : Errors.Subcommand("CONFIG", request.Text(1));
+        return keys.Count == 0 && !command.IsScript ? new Reply.Error("ERR The command has no key arguments") : new Reply.Array(keys);
     }
 
     private static async ValueTask<Reply> ObjectAsync(RespSession session, RespRequest request)

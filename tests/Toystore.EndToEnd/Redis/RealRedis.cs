@@ -14,12 +14,17 @@ internal static class RealRedis
         params string[] settings
     ) => StartAsync("redis-server", port, directory, settings, cancellationToken);
 
-    /// <summary>Starts the Redis 8 whose replies ours are compared with. The test is skipped where that is not installed.</summary>
-    public static Task<RunningProcess> StartNewestAsync(int port, string directory, CancellationToken cancellationToken)
+    /// <summary>Starts the Redis 8 whose replies ours are compared with. Without it the test is skipped, or fails with CI=true.</summary>
+    public static Task<RunningProcess> StartNewestAsync(
+        int port,
+        string directory,
+        CancellationToken cancellationToken,
+        params string[] settings
+    )
     {
         var program = Path.Combine(Machine.Cache, "redis8", "bin", "redis-server");
-        Assert.SkipUnless(File.Exists(program), "This test needs Redis 8. ./check installs it where it finds micromamba.");
-        return StartAsync(program, port, directory, ["--databases", "16", "--enable-debug-command", "yes"], cancellationToken);
+        Machine.Require(File.Exists(program), "This test needs Redis 8. tests/install-tools installs it if micromamba is on the PATH.");
+        return StartAsync(program, port, directory, ["--databases", "16", "--enable-debug-command", "yes", .. settings], cancellationToken);
     }
 
     private static async Task<RunningProcess> StartAsync(

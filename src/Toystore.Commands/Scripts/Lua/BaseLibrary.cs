@@ -118,7 +118,7 @@ internal static class BaseLibrary
         }
     }
 
-    // As in Redis 7, the error of a command arrives as its text.
+    // As in Redis, the error of a command arrives as its text.
     private static LuaValue ProtectedCall(LuaCall call)
     {
         var (machine, at) = (call.Machine, call.Machine.Top);

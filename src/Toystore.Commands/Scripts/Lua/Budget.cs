@@ -16,6 +16,8 @@ internal sealed class Budget(long steps, long bytes)
     /// <summary>The cost of an exception, in steps.</summary>
     public const int ExceptionSteps = 5_000;
 
+    private const double StepsPerSecond = 200_000_000;
+
     private readonly long _stepsMax = steps;
     private readonly long _bytesMax = bytes;
     private long _steps = steps;
@@ -26,6 +28,9 @@ internal sealed class Budget(long steps, long bytes)
 
     /// <summary>The work that is left.</summary>
     public long Steps => _steps;
+
+    /// <summary>The work so far as processor time, for <c>os.clock</c>: an estimate that is the same on every machine.</summary>
+    public double SecondsSpent => (_stepsMax - _steps) / StepsPerSecond;
 
     /// <summary>Counts work.</summary>
     /// <exception cref="CommandException">The work is used up. No script can catch this.</exception>

@@ -2,7 +2,7 @@ using Toystore.Server.Resp;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Messages as clients see them. All replies are those of Redis 7.0.</summary>
+/// <summary>Messages as clients see them. All replies are those of Redis.</summary>
 public sealed class MessageTests
 {
     private readonly RespServer _server = new();

@@ -63,7 +63,7 @@ public sealed class ServerCommandsTests
         Assert.Equal("+OK", await other.AskAsync("DISCARD"));
         var lines = (await other.AskAsync("CLIENT LIST")).Split('\n');
         Assert.Matches(
-            @"^id=1 addr=10\.0\.0\.7:5 laddr=\S+ name=somebody age=42 idle=12 flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 cmd=set user=default redir=-1 resp=2 lib-name= lib-ver=$",
+            @"^id=1 addr=10\.0\.0\.7:5 laddr=\S+ name=somebody age=42 idle=12 flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 watch=0 cmd=set user=default redir=-1 resp=2 lib-name= lib-ver=$",
             lines[0]
         );
         Assert.Contains(" idle=0 ", lines[1], StringComparison.Ordinal);

@@ -1,0 +1,113 @@
+using System.Globalization;
+using System.Text;
+using Toystore.Commands;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// The command <c>CONFIG</c>, with the settings of Redis that clients ask for. Only the keyspace notifications can be changed. Any other
+/// setting accepts the value that it has, because programs set what they rely on when they start.
+/// </summary>
+internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notifications notifications)
+{
+    private const string Fixed = "A node's settings are fixed at its start: toystore serve --help";
+
+    private static readonly string[] MemoryUnits = ["b", "k", "kb", "m", "mb", "g", "gb"];
+
+    public Command Command =>
+        new("config", -2, (_, request) => RunAsync(request))
+        {
+            Subcommands =
+            [
+                ("GET <pattern> [...]", "Return settings that clients ask for."),
+                ("RESETSTAT", "Reset the statistics of INFO."),
+                ("SET <name> <value> [...]", "Change notify-keyspace-events at this node. Other settings accept their present values."),
+            ],
+        };
+
+    private (string Name, string Value)[] Settings =>
+        [
+            ("appendonly", "yes"),
+            ("cluster-enabled", role.IsCluster ? "yes" : "no"),
+            ("databases", role.DatabaseCount.ToString(CultureInfo.InvariantCulture)),
+            ("maxmemory", "0"),
+            ("maxmemory-policy", "noeviction"),
+            (Notifications.Setting, notifications.Flags),
+            ("replica-read-only", "no"),
+            ("save", ""),
+            ("slave-read-only", "no"),
+            ("slowlog-log-slower-than", "10000"),
+            ("slowlog-max-len", "128"),
+            ("timeout", "0"),
+        ];
+
+    private async ValueTask<Reply> RunAsync(RespRequest request) =>
+        (request.Text(1).ToUpperInvariant(), request.Count) switch
+        {
+            ("GET", > 2) => Get(request),
+            ("SET", > 3) => request.Count % 2 == 0 ? await SetAsync(request) : Errors.Syntax,
+            ("RESETSTAT", 2) => ResetStatistics(),
+            ("REWRITE", 2) => new Reply.Error($"ERR {Fixed}"),
+            ("GET" or "SET" or "RESETSTAT" or "REWRITE", _) => Errors.Arity($"config|{request.Text(1)}"),
+            _ => Errors.Subcommand("CONFIG", request.Text(1)),
+        };
+
+    // As in Redis, case does not matter, and a whole name comes back as the client wrote it.
+    private Reply.Map Get(RespRequest request)
+    {
+        var matcher = new NameMatcher();
+        var found = new OrderedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var settings = Settings;
+        for (var index = 2; index < request.Count; index++)
+        {
+            var asked = request.Text(index);
+            var pattern = Encoding.Latin1.GetBytes(asked.ToLowerInvariant());
+            foreach (var (name, value) in settings.Where(setting => matcher.Matches(pattern, Encoding.Latin1.GetBytes(setting.Name))))
+            {
+                found.TryAdd(AreSame(name, asked) ? asked : name, value);
+            }
+        }
+
+        return new Reply.Map([.. found.SelectMany(static setting => (Reply[])[Reply.Of(setting.Key), Reply.Of(setting.Value)])]);
+    }
+
+    // Changes nothing unless every pair is accepted.
+    private async ValueTask<Reply> SetAsync(RespRequest request)
+    {
+        var wanted = new Dictionary<string, string>();
+        for (var index = 2; index < request.Count; index += 2)
+        {
+            var (asked, value) = (request.Text(index), request.Text(index + 1));
+            var (name, present) = Array.Find(Settings, setting => AreSame(setting.Name, asked));
+            if (name is null)
+            {
+                return new Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{Errors.Shown(asked)}'. {Fixed}");
+            }
+
+            if (!wanted.TryAdd(name, value))
+            {
+                return Failed(asked, "duplicate parameter");
+            }
+
+            var isPresent =
+                AreSame(value, present) || (name == "maxmemory" && Array.Exists(MemoryUnits, unit => AreSame(value, $"0{unit}")));
+            if (!isPresent && name != Notifications.Setting)
+            {
+                return Failed(asked, $"can't set immutable config, which is '{present}'. {Fixed}");
+            }
+        }
+
+        return wanted.TryGetValue(Notifications.Setting, out var flags) ? await notifications.SetAsync(flags) : Reply.Ok;
+    }
+
+    private Reply ResetStatistics()
+    {
+        info.Reset();
+        return Reply.Ok;
+    }
+
+    private static bool AreSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);
+
+    private static Reply.Error Failed(string name, string reason) =>
+        new($"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}");
+}
