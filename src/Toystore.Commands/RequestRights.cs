@@ -1,13 +1,18 @@
+using Toystore.Core;
 using Toystore.Core.Access;
 
 namespace Toystore.Commands;
 
-/// <summary>Judges Redis requests by a user's rights, as Redis 7.0 does: for doors, and for the commands that scripts call.</summary>
+/// <summary>Checks the requests of clients and scripts against a user's rights: as Redis does, and databases as Valkey does.</summary>
 internal static class RequestRights
 {
     private static readonly Right Set = Rights.Of("set");
     private static readonly Right DeleteIf = Rights.Of("delex");
     private static readonly Right BitField = Rights.Of("bitfield");
+    private static readonly Right Select = Rights.Of("select");
+    private static readonly Right Move = Rights.Of("move");
+    private static readonly Right Copy = Rights.Of("copy");
+    private static readonly Right FlushAll = Rights.Of("flushall");
 
     /// <summary>
     /// Returns why a request is refused; <c>default</c> if it is allowed. Of several selectors that refuse it, the one counts that got
@@ -39,14 +44,15 @@ internal static class RequestRights
     {
         if (right.Name is "flushall" or "flushdb")
         {
-            return permit.MayAll(right, KeyUse.Write) ? default : new Denial(DenialKind.AllKeys, 0);
+            var isAllowed = right == FlushAll ? permit.MayAll(right, KeyUse.Write) : permit.MayAll(right, KeyUse.Write, request.Database);
+            return isAllowed ? default : new Denial(DenialKind.AllKeys, 0);
         }
 
         for (var index = 2; right.Name is "sort" or "sort_ro" && index + 1 < request.Count; index++)
         {
             if ((request.Is(index, "BY"u8) || request.Is(index, "GET"u8)) && request.Word(index + 1).Contains((byte)'*'))
             {
-                return permit.MayAll(right, KeyUse.Read) ? default : new Denial(DenialKind.Pattern, index);
+                return permit.MayAll(right, KeyUse.Read, request.Database) ? default : new Denial(DenialKind.Pattern, index);
             }
         }
 
@@ -71,10 +77,27 @@ internal static class RequestRights
             return new Denial(DenialKind.Command, 0);
         }
 
+        var target = TargetOf(right, request);
+        if (target is { } named && !grant.Allowed.Has(named.Database))
+        {
+            return new Denial(DenialKind.Database, named.Word);
+        }
+
+        if ((right.UsesDatabase && !grant.Allowed.Has(request.Database)) || (right == FlushAll && !grant.Allowed.IsAll))
+        {
+            return new Denial(DenialKind.Database, 0);
+        }
+
         var use = right.FirstUse(request);
         foreach (var index in keys)
         {
-            if (!grant.HasKey(request.Word(index), use))
+            if (!grant.Allowed.Has(request.Database))
+            {
+                return new Denial(DenialKind.Database, 0);
+            }
+
+            var name = request.Word(index);
+            if (!HasKey(grant, request.Database, name, use) || (target is { } other && !HasKey(grant, other.Database, name, use)))
             {
                 return new Denial(DenialKind.Key, index);
             }
@@ -99,6 +122,28 @@ internal static class RequestRights
         return default;
     }
 
+    // In database 0, a name that begins with a reserved prefix is a key of another database. Using it amounts to a SELECT.
+    private static bool HasKey(Grant grant, int database, ReadOnlySpan<byte> name, KeyUse use) =>
+        database == 0 && Databases.Of(name) != 0 ? grant.Has(Select) && grant.HasKey(name, use) : grant.HasName(name, use);
+
+    // Returns the database that a request names; null if it names none. An invalid number is left to the command, which refuses it.
+    private static (int Database, int Word)? TargetOf(Right right, Words request)
+    {
+        var word =
+            right == Select ? 1
+            : right == Move ? 2
+            : 0;
+        for (var index = 3; right == Copy && index + 1 < request.Count; index++)
+        {
+            if (request.Is(index, "DB"u8))
+            {
+                word = index + 1; // the last one counts
+            }
+        }
+
+        return word > 0 && request.TryInteger(word, out var number) && number is >= 0 and < Databases.Count ? ((int)number, word) : null;
+    }
+
     private static bool HasWord(Words request, int first, ReadOnlySpan<byte> word)
     {
         for (var index = first; index < request.Count; index++)
@@ -115,49 +160,45 @@ internal static class RequestRights
 
 /// <summary>The reason why a request is refused.</summary>
 /// <param name="Kind">The kind of right that is missing.</param>
-/// <param name="Word">The index of the key, channel or option that is not allowed.</param>
+/// <param name="Word">The index of the database, key, channel or option that is not allowed; 0 if the request does not name it.</param>
 internal readonly record struct Denial(DenialKind Kind, int Word)
 {
-    private const string OfScripts = "ERR The user executing the script can't ";
-
     /// <summary>True unless the request is allowed.</summary>
     public bool IsThere => Kind != DenialKind.None;
 
-    /// <summary>True if a key or a channel is not allowed, which is at <see cref="Word"/>.</summary>
-    public bool IsOfWord => Kind is DenialKind.Key or DenialKind.Channel;
+    /// <summary>True if a database, a key or a channel is not allowed, which is at <see cref="Word"/>.</summary>
+    public bool IsOfWord => Word > 0 && Kind is DenialKind.Database or DenialKind.Key or DenialKind.Channel;
 
     /// <summary>The kind of right that is missing, in the words of <c>ACL LOG</c>.</summary>
     public string Reason =>
         Kind switch
         {
+            DenialKind.Database => "database",
             DenialKind.Key => "key",
             DenialKind.Channel => "channel",
             _ => "command",
         };
 
     /// <summary>Returns the error for a client.</summary>
-    public Reply.Error ToError(Right right, Words request) =>
+    public Reply.Error ToError(Permit permit, Right right, Words request) => ToError("NOPERM", permit, right, request);
+
+    /// <summary>Returns the error for a script.</summary>
+    public Reply.Error ToScriptError(Permit permit, Right right, Words request) =>
+        ToError("ERR ACL failure in script:", permit, right, request);
+
+    private Reply.Error ToError(string start, Permit permit, Right right, Words request) =>
         new(
             Kind switch
             {
-                DenialKind.Command => $"NOPERM this user has no permissions to run the '{right}' command",
-                DenialKind.Key => "NOPERM this user has no permissions to access one of the keys used as arguments",
-                DenialKind.Channel => "NOPERM this user has no permissions to access one of the channels used as arguments",
+                DenialKind.Command => $"{start} User {permit.UserName} has no permissions to run the '{right}' command",
+                DenialKind.Database => $"{start} No permissions to access database",
+                DenialKind.Key => $"{start} No permissions to access a key",
+                DenialKind.Channel => $"{start} No permissions to access a channel",
                 DenialKind.Pattern =>
                     $"ERR {request.Text(Word).ToUpperInvariant()} option of SORT denied due to insufficient ACL permissions.",
-                _ => $"NOPERM this user has no permissions to write all keys, as the '{right}' command does",
+                _ => $"{start} User {permit.UserName} has no permissions to write all keys, as the '{right}' command does",
             }
         );
-
-    /// <summary>Returns the error for a script.</summary>
-    public Reply.Error ToScriptError(Right right, Words request) =>
-        Kind switch
-        {
-            DenialKind.Command => new($"{OfScripts}run this command or subcommand"),
-            DenialKind.Key => new($"{OfScripts}access at least one of the keys mentioned in the command arguments"),
-            DenialKind.Channel => new($"{OfScripts}publish to the channel mentioned in the command"),
-            _ => ToError(right, request),
-        };
 }
 
 /// <summary>A command that a script has called, and that its user may not run.</summary>
@@ -174,6 +215,9 @@ internal enum DenialKind
 
     /// <summary>The command.</summary>
     Command,
+
+    /// <summary>A database.</summary>
+    Database,
 
     /// <summary>A key.</summary>
     Key,

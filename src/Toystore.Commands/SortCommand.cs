@@ -236,6 +236,7 @@ internal static class SortCommand
             _star >= 0
             && _key.Length - 1 + item.Length <= Key.BytesMax
             && Databases.TryCreateKey(_database, (byte[])[.. _key.Span[.._star], .. item.Span, .. _key.Span[(_star + 1)..]], out var key)
+            && Databases.Of(key.Span) == _database // a reserved prefix must not lead to another database
                 ? key
                 : default(Key?);
 

@@ -4,7 +4,7 @@ namespace Toystore.Core;
 
 /// <summary>
 /// The numbered databases of Redis, as prefixes of keys. A key of database 0 is its name. In any other database a reserved prefix stands
-/// before the name, so versions, quorums, repair and backups need to know nothing of databases. Rights and policies go by the name.
+/// before the name, so versions, quorums, repair and backups need to know nothing of databases. Patterns and policies go by the name.
 /// <code>FF FE 'D' 'B' | u8 database | u16 CRC-16 of these five bytes, big endian | name</code>
 /// </summary>
 /// <remarks>

@@ -59,9 +59,32 @@ public sealed partial class UserTests : RealProcessTests
             .Select(name => (Name: name, Info: redis.Ask("COMMAND", "INFO", name)))
             .Where(static command => !command.Info.Contains("movablekeys", StringComparison.Ordinal))
             .Select(static command => (command.Name, Arity: int.Parse(command.Info.Split("\r\n")[4][1..], null)))
-            .Select(static command => command.Name == "pfmerge" ? command with { Arity = -3 } : command) // see docs/operations/rights.md
             .ToArray();
         await RedisComparison.RunAsync(ports, 2, Draw(new Random(1), categories, shared, simple), static (_, reply) => reply, Cancel);
+    }
+
+    [Fact]
+    public async Task Users_refusals_and_settings_are_shown_as_in_redis()
+    {
+        var requests = """
+            ACL SETUSER default on nopass ~* &* +@all; ACL SETUSER u reset on nopass ~a* &n* +@all -del -exec +acl|log -acl (%R~r +get)
+            ACL LIST; ACL GETUSER u; CONFIG SET maxmemory 0mb MAXMEMORY-POLICY NoEviction; CONFIG SET timeout; CONFIG SET timeout 0 save
+            CONFIG SET timeout 0 timeout 0; CONFIG GET MAXMEMORY; CONFIG GET MAXMEMOR?; CONFIG GET; CLIENT NO-TOUCH x; COMMAND INFO x
+            COMMAND GETKEYS EVAL x 0; AUTH u x; GET b; DEL a; PFMERGE b; PUBLISH x y; PSUBSCRIBE *; SORT a BY x*; MULTI; EXEC; GET a
+            EVAL redis.call('get','b') 0; EVAL redis.call('del','a') 0; EVAL redis.call('publish','x','y') 0
+            """.Split([';', '\n'], StringSplitOptions.TrimEntries);
+        var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Durability = "os" });
+        var ports = (await StartRedisAsync(), cluster[1].RedisPort);
+        foreach (var version in (int[])[2, 3])
+        {
+            await RedisComparison.RunAsync(
+                ports,
+                version,
+                requests.Select(static request => request.Split(' ')),
+                static (_, reply) => reply,
+                Cancel
+            );
+        }
     }
 
     [Fact]
@@ -121,7 +144,7 @@ public sealed partial class UserTests : RealProcessTests
             var refusal = await Assert.ThrowsAsync<RedisServerException>(() =>
                 database.ScriptEvaluateAsync($"return redis.call('get', '{{{key}}}other')", [key])
             );
-            Assert.Contains("can't access", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("No permissions to access a key", refusal.Message, StringComparison.Ordinal);
         }
 
         using var open = await RawRedis.ConnectAsync(cluster[3].RedisPort, Cancel);

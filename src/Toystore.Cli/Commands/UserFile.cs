@@ -56,14 +56,6 @@ internal static partial class UserFile
             yield return $"{hashed}: a password that a person chose can be cracked from its Redis hash in minutes, and every member stores that hash. Replace it: `toystore user secret NAME --replace`.";
         }
 
-        if (
-            NamesOf(changes, static rules => rules.Any(static rule => rule.TrimStart('(') is ['d' or 'D', 'b' or 'B', '=', ..])) is
-            { Length: > 0 } limited
-        )
-        {
-            yield return $"{limited}: Rights apply to all databases, so the rule db= does not keep these users out of the others. Check their key patterns.";
-        }
-
         if (OpenUsers(changes) is { Length: > 0 } open)
         {
             yield return $"{open}: anyone who can reach a node can log in under this name without a secret. To stop that, run `toystore user set NAME off`.";

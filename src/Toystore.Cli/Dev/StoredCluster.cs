@@ -24,6 +24,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
         new("default", ["on", "nopass", "+%admin"]),
         new("support", ["+%reader", "~tickets/*"]) { Role = true },
         new("ada", ["on", "offline", ">a long password", $">{new string('a', 64)}", "+%support", "&news", "(%W~notes/* +set)"]),
+        new("tenant", ["on", "+%writer", "~*", "db=1,2"]),
         new("certificate", []),
         new("gone", []),
         new("gone", null),

@@ -135,7 +135,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
             if ((denial.IsThere ? denial : permit.JudgeUnnamed(right, request)) is { IsThere: true } refused)
             {
                 keys.NoteRefusal(right, refused, request);
-                return refused.ToScriptError(right, request);
+                return refused.ToScriptError(permit, right, request);
             }
         }
 

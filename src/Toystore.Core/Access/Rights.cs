@@ -147,6 +147,9 @@ internal static class Rights
                         First = uses.GetValueOrDefault(row.Name)?[0] ?? KeyUse.Look,
                         Others = uses.GetValueOrDefault(row.Name)?[1] ?? KeyUse.Look,
                         IsFree = row.Name is "auth" or "hello" or "quit" or "reset",
+                        UsesDatabase =
+                            row.Name is "dbsize" or "flushdb" or "keys" or "randomkey" or "scan"
+                            || row.Name.StartsWith("eval", StringComparison.Ordinal),
                         Channels = row.Name switch
                         {
                             "publish" or "spublish" => ChannelUse.Publish,

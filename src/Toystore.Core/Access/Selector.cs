@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Toystore.Core.Access;
 
 /// <summary>
-/// Rules that count together: some commands, on some keys and channels. A user has one selector, and another for each pair of parentheses
-/// in its rules; a request is allowed if one of them allows all of it. Immutable.
+/// Rules that count together: some commands, on some databases, keys and channels. A user has one selector, and another for each pair of
+/// parentheses in its rules; a request is allowed if one of them allows all of it. Immutable.
 /// </summary>
 internal sealed record Selector
 {
@@ -18,6 +18,9 @@ internal sealed record Selector
 
     /// <summary>The patterns of channels.</summary>
     public ImmutableList<string> Channels { get; private init; } = [];
+
+    /// <summary>The databases whose keys may be used.</summary>
+    public DatabaseSet Databases { get; private init; } = DatabaseSet.All;
 
     /// <summary>The rules about commands, categories and roles, in the order in which they count. The first is about all.</summary>
     public ImmutableList<string> Commands { get; private init; } = ["-@all"];
@@ -39,9 +42,12 @@ internal sealed record Selector
     /// <summary>The rules about channels.</summary>
     public IEnumerable<string> ChannelRules => Channels.Select(static pattern => $"&{pattern}");
 
+    /// <summary>The rule about databases; none if all are allowed, so that earlier releases read the other rules as they are.</summary>
+    public IEnumerable<string> DatabaseRules => Databases.IsAll ? [] : [Databases.Rule];
+
     /// <summary>The rules that make this selector of <see cref="None"/>.</summary>
     public IEnumerable<string> Rules =>
-        [.. KeyRules, .. Channels is [Everything] ? [] : (string[])["resetchannels"], .. ChannelRules, .. Commands];
+        [.. KeyRules, .. Channels is [Everything] ? [] : (string[])["resetchannels"], .. ChannelRules, .. DatabaseRules, .. Commands];
 
     /// <summary>Returns the selector after one more rule.</summary>
     /// <param name="rule">The rule.</param>
@@ -57,9 +63,9 @@ internal sealed record Selector
             "resetchannels" => this with { Channels = [] },
             "allcommands" or "+@all" => this with { Commands = ["+@all", .. Roles.Select(static role => $"+%{role}")] },
             "nocommands" or "-@all" => this with { Commands = ["-@all"] },
-            "alldbs" => this,
-            "resetdbs" => WithDatabases([]),
-            ['d', 'b', '=', .. var numbers] => WithDatabases(numbers.Split(',')),
+            "alldbs" => this with { Databases = DatabaseSet.All },
+            "resetdbs" => this with { Databases = DatabaseSet.None },
+            ['d', 'b', '=', .. var numbers] => this with { Databases = DatabaseSet.Parse(numbers) },
             ['~', ..] => WithKeys(rule[1..], KeyUse.Both),
             ['%', 'r', '~', ..] => WithKeys(rule[3..], KeyUse.Read),
             ['%', 'w', '~', ..] => WithKeys(rule[3..], KeyUse.Write),
@@ -68,7 +74,7 @@ internal sealed record Selector
             ['&', ..] => WithChannels(rule[1..]),
             ['+', '%', _, ..] => WithCommands(rule),
             ['-', '%', _, ..] => this with { Commands = Commands.Remove($"+{rule[1..]}") },
-            ['+' or '-', ..] lower => WithCommands(isStored ? lower : Checked(lower)),
+            ['+' or '-', ..] lower => isStored ? WithCommands(lower) : WithoutSubcommandsOf(lower[1..]).WithCommands(Checked(lower)),
             _ => throw RuleException.Syntax(),
         };
 
@@ -81,12 +87,6 @@ internal sealed record Selector
             [var command, _] when rule[0] == '+' && Rights.Find(command) is { Subcommands: [] } => rule, // only with this first argument
             _ => throw new RuleException("Unknown command or category name in ACL"),
         };
-
-    // Valkey's rules about databases. Ignoring one that excludes database 0 would give more rights than it meant to.
-    private Selector WithDatabases(string[] numbers) =>
-        !Array.TrueForAll(numbers, static number => number.Length > 0 && number.All(char.IsAsciiDigit)) ? throw RuleException.Syntax()
-        : Array.Exists(numbers, static number => number.All(static digit => digit == '0')) ? this
-        : throw new RuleException("Rights apply to all databases: remove the rule, and limit the keys with a pattern like ~shop:*");
 
     private Selector WithKeys(string pattern, KeyUse use)
     {
@@ -116,6 +116,15 @@ internal sealed record Selector
             : this with
             {
                 Channels = Channels.Contains(pattern) ? Channels : Channels.Add(pattern),
+            };
+
+    // Stored rules keep their overridden subcommands: every release has to encode a topology to the bytes that it was decoded from.
+    private Selector WithoutSubcommandsOf(string command) =>
+        Rights.Find(command) is null
+            ? this
+            : this with
+            {
+                Commands = Commands.RemoveAll(earlier => earlier[1..].StartsWith($"{command}|", StringComparison.Ordinal)),
             };
 
     // A rule overrides all that an earlier one about the same name did.

@@ -116,7 +116,7 @@ internal sealed record User(string Name, ulong Birth)
     /// <summary>True if some client that has logged in as the user was before a change may go on.</summary>
     public bool KeepsLogInsOf(User before) => IsOn && (NeedsNoSecret || Secrets.Exists(before.Secrets.Contains));
 
-    /// <summary>Returns the line that <c>ACL LIST</c> shows.</summary>
+    /// <summary>Returns the user as a line of an ACL file.</summary>
     public string ToLine() => $"{(IsRole ? "role" : "user")} {Name} {string.Join(' ', Rules)}";
 
     private static string RuleOf(Selector selector) => $"({string.Join(' ', selector.Rules)})";
@@ -124,7 +124,7 @@ internal sealed record User(string Name, ulong Birth)
     private User With(string rule, bool isStored) =>
         rule.ToLowerInvariant() switch
         {
-            "" or "sanitize-payload" or "skip-sanitize-payload" => this, // these two concern RESTORE, which Toystore lacks
+            "" or "sanitize-payload" or "skip-sanitize-payload" => this, // RESTORE checks every payload
             "on" => this with { IsOn = true },
             "off" => this with { IsOn = false },
             "offline" => this with { WorksOffline = true },

@@ -129,13 +129,15 @@ internal sealed class ClusterAccess(
         var (permit, bytes) = (section.PermitOf(found), Encoding.UTF8.GetBytes(key ?? ""));
         var reason =
             !permit.May(wanted) ? $"no rule gives the right {wanted}"
-            : wanted.Name is "flushall" or "flushdb" && !permit.MayAll(wanted, KeyUse.Write) ? "that needs the pattern ~*"
+            : wanted.Name is "flushall" && !permit.MayAll(wanted, KeyUse.Write) ? "that needs the pattern ~* in all databases"
+            : wanted.Name is "flushdb" && !permit.MayAll(wanted, KeyUse.Write, database: 0) ? "that needs the pattern ~* in database 0"
             : key is null ? null
             : wanted.Channels != ChannelUse.None
                 ? permit.MayUseChannel(wanted, bytes) ? null
                     : "no channel pattern allows it"
             : permit.May(wanted, bytes, wanted.First) ? null
-            : "no key pattern allows it";
+            : permit.MayIn(wanted, database: 0) ? "no key pattern allows it"
+            : "the rules exclude database 0";
         var action = key is null ? wanted.Name : $"{wanted} {key}";
         return new(
             reason is not null ? new RightReport(false, $"No, {user} may not {action}: {reason}.")

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node.Access;
 
@@ -67,8 +68,15 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
         if (Permit?.May(right, key, use) != true)
         {
             Require(right);
-            var entry = Entry(right, "refused", key);
-            access.Refuse(entry with { RequestId = requestId }, "key", entry.Key ?? "");
+            var entry = Entry(right, "refused", key) with { RequestId = requestId };
+            var database = Databases.Of(key);
+            if (Permit?.MayIn(right, database) == false)
+            {
+                access.Refuse(entry, "database", $"{database}");
+                throw new NotAllowedException($"{Name} may not use database {database} with '{right}': the user's rules exclude it.");
+            }
+
+            access.Refuse(entry, "key", entry.Key ?? "");
             var verb = use switch
             {
                 KeyUse.Write => "write",

@@ -67,7 +67,7 @@ internal sealed class GuardedBackup(BackupParts backup, Caller caller) : ICluste
         {
             caller.Access.Refuse(caller.Entry(right.Name, "refused"), "key", "*");
             throw new NotAllowedException(
-                $"{caller.Name} may not use all keys, as '{right}' does. It needs {(use == KeyUse.Read ? "%R~*" : "~*")}."
+                $"{caller.Name} may not use all keys, as '{right}' does. It needs {(use == KeyUse.Read ? "%R~*" : "~*")} and alldbs."
             );
         }
 

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Access;
+using Toystore.Core.Healing;
 using Toystore.Storage;
 
 namespace Toystore.Server.Access;
@@ -25,23 +26,48 @@ internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider 
     private readonly long _began = time.GetTimestamp();
 
     /// <summary>Lists a page of the keys that a caller may read.</summary>
-    public static ValueTask<ListOutcome> ListAsync(
+    public static async ValueTask<ListOutcome> ListAsync(
         IToystore store,
         Caller caller,
         ListOptions options,
         CancellationToken cancellationToken
-    ) =>
-        caller.Permit switch
+    )
+    {
+        if (caller.Permit is not { } permit)
         {
-            null => new(new ListOutcome.Page([], null)),
-            { ReadsAll: true } => store.ListAsync(options, cancellationToken),
-            var permit => new ReadableKeys(store, permit, caller.Access.Time, options.Timeout ?? TimeoutUsual, cancellationToken).ListAsync(
-                options with
-                {
-                    Counts = false,
-                }
-            ),
-        };
+            return new ListOutcome.Page([], null);
+        }
+
+        if (permit.ReadsAll)
+        {
+            return await store.ListAsync(options, cancellationToken);
+        }
+
+        if (options.Counts && await CountAsync(store, permit, cancellationToken) is { } counts)
+        {
+            return new ListOutcome.Page([], null) { Counts = counts };
+        }
+
+        var readable = new ReadableKeys(store, permit, caller.Access.Time, options.Timeout ?? TimeoutUsual, cancellationToken);
+        return await readable.ListAsync(options with { Counts = false });
+    }
+
+    /// <summary>
+    /// Returns the numbers of readable keys from the counts that owners keep for each database. Null if only a scan could tell: for a user
+    /// with a key pattern, or while owners still read their disks after a start.
+    /// </summary>
+    public static async ValueTask<KeyCounts?> CountAsync(IToystore store, Permit? permit, CancellationToken cancellationToken)
+    {
+        if (permit is null || permit.ShownInPart != DatabaseSet.None)
+        {
+            return null;
+        }
+
+        var outcome = await store.ListAsync(new ListOptions { Counts = true, Limit = 1 }, cancellationToken);
+        return outcome is ListOutcome.Page { Counts: { } all } ? all with { ByDatabase = [.. all.ByDatabase.Select(Shown)] } : null;
+
+        DatabaseCount Shown(DatabaseCount count, int database) => permit.ShownWhole.Has(database) ? count : new(database, 0, 0, 0);
+    }
 
     // Lists each prefix that the patterns have, and merges the pages as far as all of them reach. Folders depend on the prefix of their
     // listing, so with a delimiter that stays as it is.

@@ -9,7 +9,8 @@ internal sealed class RefusalLog(TimeProvider time)
     private const int MergedAmong = 10;
     private static readonly TimeSpan MergedWithin = TimeSpan.FromMinutes(1);
 
-    private readonly List<Entry> _entries = []; // newest first; guards itself
+    private readonly List<Entry> _entries = []; // newest first; guards itself and the next field
+    private long _nextId;
 
     /// <summary>Adds a refusal of the client at an address.</summary>
     public void Add(Refusal refusal, string address)
@@ -19,7 +20,7 @@ internal sealed class RefusalLog(TimeProvider time)
         {
             var same = _entries.Take(MergedAmong).FirstOrDefault(entry => entry.Refusal == refusal && now - entry.At < MergedWithin);
             _entries.RemoveAll(entry => ReferenceEquals(entry, same));
-            _entries.Insert(0, new Entry(refusal, (same?.Count ?? 0) + 1, now, address));
+            _entries.Insert(0, new Entry(same?.Id ?? _nextId++, refusal, (same?.Count ?? 0) + 1, same?.FirstAt ?? now, now, address));
             _entries.RemoveRange(Math.Min(_entries.Count, EntriesMax), Math.Max(0, _entries.Count - EntriesMax));
         }
     }
@@ -42,8 +43,8 @@ internal sealed class RefusalLog(TimeProvider time)
         }
     }
 
-    /// <summary>A refusal, how often it has happened, and when and where it did last.</summary>
-    public sealed record Entry(Refusal Refusal, long Count, DateTimeOffset At, string Address);
+    /// <summary>A refusal, how often it has happened, when it did first, and when and where it did last.</summary>
+    public sealed record Entry(long Id, Refusal Refusal, long Count, DateTimeOffset FirstAt, DateTimeOffset At, string Address);
 }
 
 /// <summary>A refusal, in the words of <c>ACL LOG</c> (see <see cref="DoorAccess.Refuse"/>).</summary>

@@ -10,7 +10,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The <c>ACL</c> command, as Redis 7.0 has it. Users belong to the cluster, so a change holds at all members, and for good.
+/// The <c>ACL</c> command, as Redis has it. Users belong to the cluster, so a change holds at all members, and for good.
 /// </summary>
 /// <param name="access">The access control.</param>
 /// <param name="node">The node; null if the door stands in front of another store, which has no users.</param>
@@ -54,7 +54,7 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
         {
             ("WHOAMI", 2) => Reply.Of(session.Caller.Name),
             ("USERS", 2) => Texts(section.Users.Select(static user => user.Name)),
-            ("LIST", 2) => Texts(section.Users.Select(static user => user.ToLine())),
+            ("LIST", 2) => Texts(section.Users.Select(LineOf)),
             ("GETUSER", 3) => section.Find(request.Text(2)) is { } user ? Describe(user) : Reply.Null.Instance,
             ("SETUSER", > 2) => await SetAsync(session, request),
             ("DELUSER", > 2) => await RemoveAsync(session, request),
@@ -73,10 +73,15 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
 
     private static Reply Texts(IEnumerable<string> texts) => Reply.Of(texts.Select(Text));
 
+    // RESTORE checks every payload, whatever the rules say.
+    private static IEnumerable<string> FlagsOf(User user) => user.Flags.Append("sanitize-payload");
+
+    private static string LineOf(User user) => string.Join(' ', ["user", user.Name, .. FlagsOf(user), .. user.Secrets, .. user.RightRules]);
+
     private static Reply.Map Describe(User user) =>
         new([
             Text("flags"),
-            new Reply.Set([.. user.Flags.Select(Text)]),
+            new Reply.Set([.. FlagsOf(user).Select(Text)]),
             Text("passwords"),
             Texts(user.Secrets.Select(static hash => hash.TrimStart('#'))),
             .. Describe(user.Selectors[0]),
@@ -92,6 +97,7 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
             Text(string.Join(' ', selector.KeyRules)),
             Text("channels"),
             Text(string.Join(' ', selector.ChannelRules)),
+            .. selector.DatabaseRules.SelectMany(static rule => (Reply[])[Text("databases"), Text(rule)]),
         ];
 
     private static Reply Generate(RespRequest request)
@@ -157,7 +163,7 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
     // As in Redis, keys that a request uses without naming them are not looked at.
     private Reply DryRun(AccessSection section, RespRequest outer)
     {
-        var request = new WordList([.. outer.Kept().All.Skip(3)]);
+        var request = new WordList([.. outer.Kept().All.Skip(3)]) { Database = outer.Database };
         if (section.Find(outer.Text(2)) is not { } user)
         {
             return new Reply.Error($"ERR User '{Errors.Shown(outer.Text(2))}' not found");
@@ -190,6 +196,7 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
         {
             (DenialKind.None, _) => Reply.Ok,
             (DenialKind.Command, _) => Text($"User {user.Name} has no permissions to run the '{right}' command"),
+            (DenialKind.Database, var word) => Text($"User {user.Name} has no permissions to access database {request.Text(word)}"),
             var (kind, word) => new Reply.Bulk(
                 (byte[])
                     [
@@ -232,6 +239,12 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
                                 new Reply.Double(Math.Round((now - entry.At).TotalSeconds, 3)),
                                 Text("client-info"),
                                 Text(string.Create(CultureInfo.InvariantCulture, $"addr={entry.Address} user={entry.Refusal.User}")),
+                                Text("entry-id"),
+                                new Reply.Integer(entry.Id),
+                                Text("timestamp-created"),
+                                new Reply.Integer(entry.FirstAt.ToUnixTimeMilliseconds()),
+                                Text("timestamp-last-updated"),
+                                new Reply.Integer(entry.At.ToUnixTimeMilliseconds()),
                             ])
                     )
             );

@@ -6,6 +6,7 @@ using System.Text;
 using Toystore.Commands;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
@@ -81,13 +82,19 @@ internal sealed class InfoCommand(
         )
         select string.Create(CultureInfo.InvariantCulture, $"db{each.Database}:keys={each.Keys}{(counts!.HasExpiries ? expiries : "")}");
 
+    // Libraries send INFO whenever they connect, and monitors every few seconds. So only a request that names the section may scan keys.
+    private async ValueTask<KeyCounts?> CountKeysAsync(RespSession session, HashSet<string> sections) =>
+        sections.Contains("keyspace") ? await keyspace.CountAllAsync(session)
+        : node is null ? null
+        : await ReadableKeys.CountAsync(node, session.Caller.Permit, CancellationToken.None);
+
     private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {
         var wanted = Enumerable.Range(1, request.Count - 1).Select(index => request.Text(index).ToLowerInvariant()).ToHashSet();
         var isAll = wanted.Overlaps(["all", "everything"]);
         var isUsual = isAll || wanted.Count == 0 || wanted.Contains("default");
         var isSentinel = role.Mode == "sentinel";
-        var counts = !isSentinel && (isUsual || wanted.Contains("keyspace")) ? await keyspace.CountAllAsync(session) : null;
+        var counts = !isSentinel && (isUsual || wanted.Contains("keyspace")) ? await CountKeysAsync(session, wanted) : null;
         var isMaster = role.IsMaster;
         if (wanted.Contains("replication"))
         {

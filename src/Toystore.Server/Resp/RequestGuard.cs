@@ -47,7 +47,8 @@ internal static class RequestGuard
         var right = command.Right.For(request);
         var entry = denial.IsOfWord ? caller.Entry(right, "refused", request.Word(denial.Word)) : caller.Entry(right.Name, "refused");
         caller.Access.Refuse(entry, denial.Reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
-        return denial.ToError(right, request);
+        var error = denial.ToError(permit, right, request);
+        return command.Name == "exec" ? new Reply.Error($"EXECABORT Transaction discarded because of: {error.Text}") : error;
     }
 
     /// <summary>Logs the use of keys by a request that is about to run. Returns an error if it must not, since a line is missing.</summary>

@@ -24,7 +24,7 @@ public sealed class UserFileTests : IDisposable
 
     [Theory]
     [InlineData("user b on -flushal", "user b: Error in ACL SETUSER modifier '-flushal': Unknown command")]
-    [InlineData("user b on db=1 +@all", "user b: Error in ACL SETUSER modifier 'db=1': Rights apply to all databases")]
+    [InlineData("user b on db=x +@all", "user b: Error in ACL SETUSER modifier 'db=x': Syntax error")]
     [InlineData("user b on (+get", "user b: Unmatched parenthesis")]
     [InlineData("user b #abc", "user b: Error in ACL SETUSER modifier '#abc': The password hash")]
     [InlineData("user app:prod on", "user app:prod: A name has")]
@@ -48,12 +48,7 @@ public sealed class UserFileTests : IDisposable
     }
 
     [Fact]
-    public void A_user_that_was_limited_to_some_databases_gets_a_warning() =>
-        Assert.StartsWith(
-            "b: Rights apply to all databases",
-            Assert.Single(UserFile.Warnings(UserFile.Read("user a alldbs\nuser b db=0,1", "f"))),
-            StringComparison.Ordinal
-        );
+    public void A_user_keeps_its_databases() => Assert.Equal(["reset", "db=1,2"], Assert.Single(UserFile.Read("user b db=1,2", "f")).Rules);
 
     [Theory]
     [InlineData("utf-16", "\uFEFF")]

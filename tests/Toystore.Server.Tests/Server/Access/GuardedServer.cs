@@ -51,11 +51,15 @@ internal sealed class GuardedServer : IAsyncDisposable
 
     public ToystoreNode Node => _app.Services.GetRequiredService<ToystoreNode>();
 
+    /// <summary>The mode of the Redis port. Set it before the first connection.</summary>
+    public RedisMode Mode { get; set; } = RedisMode.Cluster;
+
     public RespServer Resp =>
         _resp ??= new RespServer(
             store: Node,
             node: Node,
             time: TimeProvider.System,
+            mode: Mode,
             access: _app.Services.GetRequiredService<DoorAccess>()
         );
 

@@ -10,7 +10,7 @@ namespace Toystore.Tests.Server.Access;
 /// <summary>Users at the Redis door, and the ways around their rights that have to be closed.</summary>
 public sealed class RedisRightsTests
 {
-    private const string NoKey = "-NOPERM this user has no permissions to access one of the keys used as arguments";
+    private const string NoKey = "-NOPERM No permissions to access a key";
 
     [Fact]
     public async Task Every_command_and_subcommand_has_a_right_without_which_it_is_refused()
@@ -27,7 +27,7 @@ public sealed class RedisRightsTests
                     .Concat(Enumerable.Repeat("1", 9))
                     .Take(Math.Max(Math.Abs(command.Arity), name.Split('|').Length));
                 Assert.Equal(
-                    $"-NOPERM this user has no permissions to run the '{name}' command",
+                    $"-{(name == "exec" ? "EXECABORT Transaction discarded because of: " : "")}NOPERM User u has no permissions to run the '{name}' command",
                     await client.AskAsync(string.Join(' ', words))
                 );
             }
@@ -62,16 +62,19 @@ public sealed class RedisRightsTests
     [InlineData("SORT mine LIMIT 0 1 STORE secret", NoKey)]
     [InlineData("SORT mine BY nosort GET secre*", "-ERR GET option of SORT denied")]
     [InlineData("SORT mine BY nosort GET #", "[]")]
-    [InlineData("FLUSHALL", "-NOPERM this user has no permissions to write all keys")]
-    [InlineData("EVAL return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
-    [InlineData("EVAL_RO return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
-    [InlineData("EVAL return(redis.call('del','mine')) 0", "-ERR The user executing the script can't run")]
-    [InlineData("EVAL return(redis.call('publish','other','x')) 0", "-ERR The user executing the script can't publish")]
+    [InlineData("FLUSHALL", "-NOPERM User u has no permissions to write all keys")]
+    [InlineData("EVAL return(redis.call('get','secret')) 0", "-ERR ACL failure in script: No permissions to access a key")]
+    [InlineData("EVAL_RO return(redis.call('get','secret')) 0", "-ERR ACL failure in script: No permissions to access a key")]
+    [InlineData("EVAL return(redis.call('del','mine')) 0", "-ERR ACL failure in script: User u has no permissions to run the 'del'")]
+    [InlineData("EVAL return(redis.call('publish','other','x')) 0", "-ERR ACL failure in script: No permissions to access a channel")]
     [InlineData("EVAL return(redis.call('sort','mine','get','s*')) 0", "-ERR GET option of SORT denied")]
     [InlineData("EVAL return(redis.call('get','price')) 0", "1")]
-    [InlineData("TOY.CONSISTENCY 1 1 EVAL return(redis.call('get','secret')) 0", "-ERR The user executing the script can't access")]
-    [InlineData("PUBLISH other x", "-NOPERM this user has no permissions to access one of the channels")]
-    [InlineData("PSUBSCRIBE *", "-NOPERM this user has no permissions to access one of the channels")]
+    [InlineData(
+        "TOY.CONSISTENCY 1 1 EVAL return(redis.call('get','secret')) 0",
+        "-ERR ACL failure in script: No permissions to access a key"
+    )]
+    [InlineData("PUBLISH other x", "-NOPERM No permissions to access a channel")]
+    [InlineData("PSUBSCRIBE *", "-NOPERM No permissions to access a channel")]
     [InlineData("KEYS *", "[price]")]
     [InlineData("RANDOMKEY", "price")]
     [InlineData("DBSIZE", ":1")]
@@ -103,7 +106,7 @@ public sealed class RedisRightsTests
             (await AskAsync(client, "MULTI; SET a 1; SET b 1; EXEC")).Split(" Transaction")[0]
         );
         Assert.Contains(
-            "can't access",
+            "No permissions to access a key",
             await AskAsync(client, "MULTI; EVAL \"return redis.call('set','b','1')\" 0; EXEC"),
             StringComparison.Ordinal
         );
@@ -209,13 +212,17 @@ public sealed class RedisRightsTests
         await using var client = await server.ConnectAsync("u");
         await client.AskAsync("EVAL \"redis.pcall('get','secret') redis.call('get','a') redis.pcall('del','a')\" 0");
         await AskAsync(client, "MULTI; EVAL \"redis.call('sort','a','get','s*')\" 0; EXEC");
-        await client.AskAsync("EVAL \"return {err=[[ERR The user executing the script can't fly]]}\" 0");
+        await client.AskAsync("EVAL \"return {err=[[ERR ACL failure in script: No permissions to fly]]}\" 0");
         Assert.Equal(["u script get refused secret", "u script del refused", "u script sort refused"], (await server.AuditAsync())[2..]);
-        Assert.Contains("reason key context lua object secret username u", await client.AskAsync("ACL LOG"), StringComparison.Ordinal);
+        Assert.Matches(
+            @"reason key context lua object secret username u .* entry-id :0 timestamp-created :\d{13} timestamp-last-updated :\d{13}",
+            await client.AskAsync("ACL LOG")
+        );
     }
 
     // The first script misses a key, so the round tries the later ones out before it runs the first again.
     [Fact]
+    [Integration]
     public async Task Scripts_that_are_tried_out_together_keep_their_own_rights_and_refusals()
     {
         await using var server = await GuardedServer.StartAsync();
@@ -228,7 +235,7 @@ public sealed class RedisRightsTests
             begun.SetResult([commands.RunAsync(new Job([script]) { User = "u" }).AsTask(), commands.RunAsync(new Job([script])).AsTask()])
         );
         var replies = await Task.WhenAll(await begun.Task);
-        Assert.Contains("can't access", Assert.IsType<Reply.Error>(replies[0]).Text, StringComparison.Ordinal);
+        Assert.Contains("No permissions to access a key", Assert.IsType<Reply.Error>(replies[0]).Text, StringComparison.Ordinal);
         Assert.Equal(Reply.One, replies[1]);
         Assert.Single(await server.AuditAsync(), "u script incr refused {t}secret");
     }
@@ -276,7 +283,7 @@ public sealed class RedisRightsTests
         );
         await using var near = await server.ConnectAsync();
         await AskAsync(near, "ACL SETUSER u on >hunter2 +@all; ACL SETUSER u hunter2; AUTH hunter2 u");
-        Assert.StartsWith("[user u on $pbkdf2-sha256$600000$", await near.AskAsync("ACL LIST"), StringComparison.Ordinal);
+        Assert.StartsWith("[user u on sanitize-payload $pbkdf2-sha256$600000$", await near.AskAsync("ACL LIST"), StringComparison.Ordinal);
         Assert.Equal("+OK", await far.AskAsync("AUTH u hunter2"));
         var logs = await AskAsync(near, "SLOWLOG GET; ACL LOG") + string.Concat(await server.AuditAsync());
         Assert.Contains("? redis auth refused", logs, StringComparison.Ordinal);

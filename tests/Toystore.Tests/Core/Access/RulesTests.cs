@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
+using Toystore.Node.Access;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Core.Access;
@@ -21,7 +22,9 @@ public sealed class RulesTests
     [InlineData("+%reader -get +@all", "off resetchannels +@all +%reader")]
     [InlineData("+%reader -@all", "off resetchannels -@all")]
     [InlineData("(~a +get) ( ~a +get ) (+set)", "off resetchannels -@all (~a resetchannels -@all +get) (resetchannels -@all +set)")]
-    [InlineData("alldbs +get (DB=0,3 +set)", "off resetchannels -@all +get (resetchannels -@all +set)")]
+    [InlineData("alldbs +get (DB=0,3 +set)", "off resetchannels -@all +get (resetchannels db=0,3 -@all +set)")]
+    [InlineData("db=1 db=10,02,2,99 (resetdbs)", "off resetchannels db=2,10 -@all (resetchannels resetdbs -@all)")]
+    [InlineData("db=1 alldbs", "off resetchannels -@all")]
     [InlineData("+@all -HEXPIRE -@array -client|capa +json.get", "off resetchannels +@all -hexpire -@array -client|capa +json.get")]
     [InlineData("on nopass ~a (+get) reset", "off resetchannels -@all")]
     public void Rules_are_shown_in_a_form_that_makes_the_same_user(string rules, string shown)
@@ -36,8 +39,8 @@ public sealed class RulesTests
     [InlineData("(+get -%nobody)", "There is no role 'nobody'")]
     [InlineData("$pbkdf2-sha256$999999999$00$00", "The password hash must be")]
     [InlineData(">plain", "Syntax error")]
-    [InlineData("db=1,10", "Rights apply to all databases")]
-    [InlineData("(resetdbs +get)", "Rights apply to all databases")]
+    [InlineData("db=1,", "Syntax error")]
+    [InlineData("db=-1", "Syntax error")]
     [InlineData("db=", "Syntax error")]
     [InlineData("-flushal", "Unknown command")]
     [InlineData("+", "Unknown command")]
@@ -94,6 +97,33 @@ public sealed class RulesTests
             isAllowed,
             section.PermitOf(section.Find("u")!).May(right, Encoding.UTF8.GetBytes(request.Split(' ')[1]), right.First)
         );
+    }
+
+    [Theory]
+    [InlineData("~* +@all db=1,2", "db=1,2")]
+    [InlineData("~* +@all resetdbs", "resetdbs")]
+    [InlineData("~* +@all db=1 (~* +get db=3)", "db=1,3")]
+    [InlineData("~* +get", "alldbs")]
+    [InlineData("~* +@all -select", "db=0")]
+    [InlineData("~* +@all -select +select|4", "db=0,4")]
+    [InlineData("+%admin -select", "db=0")]
+    [InlineData("+%admin db=2", "db=2")]
+    [InlineData("+%tenant ~*", "db=1,2")]
+    [InlineData("+%tenant ~* db=2,3", "db=2")]
+    [InlineData("+%owner", "db=5")]
+    [InlineData("+%owner db=0", "resetdbs")]
+    [InlineData("+%owner +%tenant ~*", "db=1,2,5")]
+    public void The_databases_of_a_user_and_of_its_role_both_limit_what_it_reads_and_lists(string rules, string databases)
+    {
+        var section = Keyed.Set("tenant", isRole: true, ["+%writer", "db=1,2"], 1).Set("owner", isRole: true, ["+%admin", "db=5"], 1);
+        section = section.Set("u", isRole: false, rules.Split(' '), 1);
+        var permit = section.PermitOf(section.Find("u")!);
+        Assert.Equal(databases, DatabaseSet.All.Where(database => permit.May(Rights.Of("get"), KeyIn(database), KeyUse.Read)).Rule);
+        Assert.Equal(databases, DatabaseSet.All.Where(database => permit.Shows(KeyIn(database))).Rule);
+        Assert.Equal(databases, permit.ShownWhole.Rule);
+        Assert.False(permit.IsUnrestricted);
+
+        static byte[] KeyIn(int database) => [.. Databases.PrefixOf(database).Span, .. "k"u8];
     }
 
     [Fact]
@@ -183,6 +213,28 @@ public sealed class RulesTests
             Assert.False(TopologyCodec.TryDecode(bytes.AsSpan(..^cut), out _));
         }
     }
+
+    [Theory]
+    [InlineData("db=0")]
+    [InlineData("(resetdbs +get)")]
+    public void A_rule_about_databases_is_stored_only_at_a_level_whose_members_all_enforce_it(string rule)
+    {
+        var founded = Topology.Found(Clusters.Id, [new Member(new NodeId(1), new Endpoint("a", 1))], Quorums.Default, []);
+        var order = new ReadyOrder([new UserChange("u", [rule])], 1) { Force = true };
+        var earlier = founded.FoundedAt(ClusterLevel.OfDatabaseRights - 1);
+        var refusal = Assert.Throws<RuleException>(() => UserChanges.Apply(earlier, Keyed, order));
+        Assert.Contains("upgrade --finish", refusal.Message, StringComparison.Ordinal);
+
+        var raised = founded.FoundedAt(ClusterLevel.OfDatabaseRights);
+        Assert.True(TopologyCodec.TryDecode(TopologyCodec.Encode(raised.With(UserChanges.Apply(raised, Keyed, order))), out var read));
+        Assert.Equal(With(rule).Find("u")!.ToLine(), read!.Access.Find("u")!.ToLine());
+    }
+
+    [Theory]
+    [InlineData(false, "-@all -config")]
+    [InlineData(true, "-@all +config|get -config")]
+    public void A_rule_about_a_command_replaces_those_about_its_subcommands_unless_they_are_stored(bool isStored, string shown) =>
+        Assert.Equal(shown.Split(' '), new User("u", 1).With(["+config|get", "-config"], isStored).Selectors[0].Commands);
 
     [Fact]
     public void A_stored_rule_about_a_right_of_a_later_release_allows_nothing()
