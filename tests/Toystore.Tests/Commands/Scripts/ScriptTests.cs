@@ -246,7 +246,7 @@ public sealed class ScriptTests
             visit(getmetatable(''))
             return count
             """;
-        Assert.Equal(Reply.Of(11), Eval(CountReadOnlyTables));
+        Assert.Equal(Reply.Of(12), Eval(CountReadOnlyTables));
     }
 
     [Fact]
