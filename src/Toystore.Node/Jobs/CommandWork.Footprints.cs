@@ -26,7 +26,6 @@ internal sealed partial class CommandWork
             return;
         }
 
-        job.Footprint?.IsKnown = true;
         var keys = _keys.Journal.Skip(before).Select(static change => (change as Change.OfKey)?.Key ?? (change as Change.OfElement)?.Key);
         foreach (var (key, changes) in keys.OfType<StoredKey>().CountBy(static key => key))
         {
@@ -50,9 +49,17 @@ internal sealed partial class CommandWork
             || (end <= UnixTime.From(_keys.Now) && end > UnixTime.From(_keys.Now - ExpiryNoticeTime));
     }
 
-    // Adds the sole writes, now that they have their dots.
+    // Completes the footprints, now that the jobs have their outcomes and the writes have their dots.
     private void EndFootprints()
     {
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            for (var index = 0; index < request.Replies.Count; index++)
+            {
+                request.Jobs[index].Footprint?.IsKnown = request.Replies[index] is not (Reply.Needs or Reply.Error { Cause: not null });
+            }
+        }
+
         for (var index = 0; _soleWriters is not null && index < _set?.Places.Length; index++)
         {
             var key = _set.Places[index].Key;

@@ -22,7 +22,7 @@ internal sealed partial class Feed
         {
             if (_catchUps is [.., { Polled.Count: 0 } last])
             {
-                return last.Ended.Task;
+                return last.EndAsync();
             }
 
             var open = _members.Values.Select(static member => member.Stream).OfType<FeedStream>().ToHashSet();
@@ -44,12 +44,12 @@ internal sealed partial class Feed
 
         Interrupt();
         _ = GiveUpInTimeAsync(wait);
-        return wait.Ended.Task;
+        return wait.EndAsync();
     }
 
     private async Task GiveUpInTimeAsync(CatchUpWait wait)
     {
-        await Alarm.EndsBeforeAsync(wait.Ended.Task, Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
+        await Alarm.EndsBeforeAsync(wait.EndAsync(), Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
         lock (Lock)
         {
             if (_catchUps.Remove(wait))
@@ -117,6 +117,9 @@ internal sealed partial class Feed
         public CatchUp Result { get; set; }
 
         public TaskCompletionSource<CatchUp> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // Task.WhenAny on the source's own task would continue on the thread pool, outside the node's context.
+        public async Task<CatchUp> EndAsync() => await Ended.Task;
     }
 }
 

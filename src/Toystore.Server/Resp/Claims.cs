@@ -29,10 +29,10 @@ internal sealed class Claims
     public bool HasPostponed { get; private set; }
 
     /// <summary>
-    /// True if a request has to wait until earlier ones have ended. <paramref name="isAtHub"/>: true if it is a part of a transaction
-    /// with keys of several slots, which is in the queue of none.
+    /// True if a request has to wait until earlier ones have ended. <paramref name="isOutsideQueue"/>: true if it cannot rely on
+    /// the queue of its slot, as a part of a transaction with keys of several slots cannot.
     /// </summary>
-    public bool Clashes(Command command, Words request, bool isAtHub = false)
+    public bool Clashes(Command command, Words request, bool isOutsideQueue = false)
     {
         if (!_hasWrites && (!command.Writes || _uses.Count == 0))
         {
@@ -45,7 +45,7 @@ internal sealed class Claims
         }
 
         var clashing = command.Writes ? ~default(Use) : Use.Written | Use.WrittenInQueue;
-        clashing &= !isAtHub && IsInQueue(command, request) ? Use.Read | Use.Written : clashing;
+        clashing &= !isOutsideQueue && IsInQueue(command, request) ? Use.Read | Use.Written : clashing;
         foreach (var key in command.KeysOf(request))
         {
             if ((_uses.GetValueOrDefault(SecretHash.Of(request.Word(key))) & clashing) != 0)
@@ -62,14 +62,14 @@ internal sealed class Claims
 
     /// <summary>
     /// Adds the keys of a request. <paramref name="isPostponed"/>: true if it begins only when all earlier ones have ended.
-    /// <paramref name="isAtHub"/>: see <see cref="Clashes"/>.
+    /// <paramref name="isOutsideQueue"/>: see <see cref="Clashes"/>.
     /// </summary>
-    public void Add(Command command, Words request, bool isPostponed = false, bool isAtHub = false)
+    public void Add(Command command, Words request, bool isPostponed = false, bool isOutsideQueue = false)
     {
         _hasWrites |= command.Writes;
         HasPostponed |= isPostponed;
         var use =
-            !isPostponed && !isAtHub && IsInQueue(command, request) ? (command.Writes ? Use.WrittenInQueue : Use.ReadInQueue)
+            !isPostponed && !isOutsideQueue && IsInQueue(command, request) ? (command.Writes ? Use.WrittenInQueue : Use.ReadInQueue)
             : command.Writes ? Use.Written
             : Use.Read;
         foreach (var key in command.KeysOf(request))

@@ -10,9 +10,12 @@ namespace Toystore.Server.Resp;
 internal abstract class DoorListener(Func<Feed?> feed) : FeedListener(prefix: default)
 {
     private readonly Lock _lock = new(); // guards the fields below
-    private Feed? _joined;
+    private volatile Feed? _joined;
     private Task _attached = Task.CompletedTask;
     private int _joining;
+
+    /// <summary>The feed that the listener has joined; null if there is none.</summary>
+    protected Feed? Feed => _joined;
 
     /// <summary>True while any client needs the changes.</summary>
     protected abstract bool IsNeeded { get; }

@@ -69,7 +69,7 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
                 return TooManyPatterns;
             }
 
-            var subscriptions = session.Subscriptions ??= new Subscriptions(listeners, session);
+            var subscriptions = session.EnsureSubscriptions(listeners);
             for (var index = 1; index < request.Count; index++)
             {
                 var channel = request[index];
@@ -106,15 +106,15 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
     private Command Leave(string name, ChannelKind kind) =>
         new(name, -1, (session, request) =>
         {
-            session.Subscriptions ??= new Subscriptions(listeners, session);
+            var subscriptions = session.EnsureSubscriptions(listeners);
             if (request.Count == 1)
             {
-                session.Subscriptions.RemoveAll(kind);
+                subscriptions.RemoveAll(kind);
             }
 
             for (var index = 1; index < request.Count; index++)
             {
-                session.Subscriptions.Remove(kind, request[index]);
+                subscriptions.Remove(kind, request[index]);
             }
 
             return new ValueTask<Reply>(Reply.Silence.Instance);

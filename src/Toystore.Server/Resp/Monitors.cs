@@ -22,7 +22,7 @@ internal sealed class Monitors(TimeProvider time)
             if (!session.IsMonitor)
             {
                 session.IsMonitor = true;
-                (session.Subscriptions ??= new Subscriptions(listeners, session)).AddLine("OK");
+                session.EnsureSubscriptions(listeners).AddLine("OK");
                 ImmutableInterlocked.Update(ref _all, all => all.Contains(session) ? all : all.Add(session));
             }
 

@@ -62,7 +62,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         return commands;
     }
 
-    private static ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, Words request, Func<Words, Words>? translate)
+    private static ValueTask<Reply> RunAsync(RespSession session, StoreCommand store, RespRequest request, Func<Words, Words>? translate)
     {
         try
         {
@@ -74,6 +74,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
                     IsStrict = session.ReadsWatched(store, words),
                     RefusesStale = session.R is not null,
                     User = user,
+                    Footprint = request.Tracked?.Footprint,
                 }
             );
         }
@@ -89,10 +90,18 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         var unblocking = session.Unblocking = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         session.Blocked = Tuple.Create(command, kept);
         session.CloseIfForbidden(); // the users may have changed since the request was checked
+        var tracked = request.Tracked;
+        tracked?.NoteRunning(false);
         try
         {
             var reply = Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
-                ? await commands.WaitAsync(kept, Task.WhenAny(session.Ended, unblocking.Task), refusesStale: session.R is not null)
+                ? await commands.WaitAsync(
+                    kept,
+                    Task.WhenAny(session.Ended, unblocking.Task),
+                    refusesStale: session.R is not null,
+                    tracked?.Footprint,
+                    tracked is null ? null : tracked.NoteRunning
+                )
                 : problem!;
 
             // The requests behind a wait that its client has given up never begin: it may have sent newer ones on another connection.

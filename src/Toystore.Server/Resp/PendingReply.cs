@@ -14,6 +14,9 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// <summary>The request, whose memory is released after the reply.</summary>
     public RespRequest? Request { get; init; }
 
+    /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
+    public TrackedRequest? Tracked { get; init; }
+
     /// <summary>The timestamp at which the request began.</summary>
     public long Began { get; init; }
 

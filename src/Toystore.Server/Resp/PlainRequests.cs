@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node.Requests;
 using Toystore.Storage;
 
@@ -42,6 +43,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
     /// <summary>The timestamp at which the first request began.</summary>
     public long Began { get; private set; }
+
+    /// <summary>The value of <see cref="Tracker.Now"/> before the first request began.</summary>
+    public long TrackerMoment { get; set; }
 
     /// <summary>The replies, in the order of the requests, once these have been carried out.</summary>
     public ReadOnlyMemory<byte> Replies => _replies.WrittenMemory;
@@ -130,6 +134,21 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         // Not only when the replies are sent: a client that does not read would keep the values of others in memory.
         _batches.ForEach(static batch => batch.Release());
         _batches.Clear();
+    }
+
+    /// <summary>Returns the keys that the requests set or delete. They are valid until <see cref="Clear"/>.</summary>
+    public List<Key> KeysWritten()
+    {
+        var keys = new List<Key>();
+        foreach (var entry in _entries)
+        {
+            if (entry.Command.Writes && entry.Request.TryKeyInPlace(entry.Word, out var key))
+            {
+                keys.Add(key);
+            }
+        }
+
+        return keys;
     }
 
     /// <summary>Records the requests in the statistics of their commands, and in the log of slow ones.</summary>

@@ -23,7 +23,6 @@ internal sealed partial class RespConnection
         if (command is not null)
         {
             connections.Monitors.Show(session, command, request);
-            connections.Tracker.Note(session, command, request);
         }
 
         if (session.Transaction is { } transaction && command is not { IsForTransactions: true })
@@ -48,7 +47,11 @@ internal sealed partial class RespConnection
             command is null ? null
             : Waits(command, request) ? command.Waiting
             : command.Queued is { } queued
-            && session.Keys.GoesToLeader(command.Store!, request, _claims.IsSparedBy(queued, command, request))
+            && session.Keys.GoesToLeader(
+                command.Store!,
+                request,
+                NeedsOwnRound(command) ? command.Writes : _claims.IsSparedBy(queued, command, request)
+            )
                 ? queued
             : command,
             problem

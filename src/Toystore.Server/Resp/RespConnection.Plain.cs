@@ -34,6 +34,11 @@ internal sealed partial class RespConnection
             _claims.Clear();
         }
 
+        if (_plain.Count == 0)
+        {
+            _plain.TrackerMoment = connections.Tracker.Now;
+        }
+
         if (_claims.Clashes(command, request) || !_plain.TryAdd(batches, command, request, session, slow))
         {
             return false;
@@ -41,7 +46,6 @@ internal sealed partial class RespConnection
 
         _claims.Add(command, request);
         connections.Monitors.Show(session, command, request);
-        connections.Tracker.Note(session, command, request);
         (session.LastRequest, session.LastCommand) = (_plain.Began, command.Name);
         return true;
     }
@@ -72,7 +76,7 @@ internal sealed partial class RespConnection
 
         var ofBatches = plain.EndBatchesAsync();
         var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
-        var ending = isFirst && !ofBatches.IsCompleted ? null : plain.EndAsync(ofBatches, session);
+        var ending = isFirst && !ofBatches.IsCompleted ? null : EndAsync(plain, ofBatches);
         if (ending is not { IsCompletedSuccessfully: true } || !isFirst || plain.Postponed.Count > 0)
         {
             lock (_spares)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Node.Jobs;
@@ -20,7 +21,11 @@ internal sealed partial class RespConnection
                 isOpen = (_first is null || await _first) && isOpen;
                 while (_pending.Reader.TryRead(out var pending))
                 {
-                    isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await SendAsync(subscriptions));
+                    if (isOpen && pending.Sent is null && session.Subscriptions is { } subscriptions)
+                    {
+                        isOpen = await SendAsync(subscriptions);
+                    }
+
                     if (!pending.IsWake)
                     {
                         isOpen = await AnswerAsync(pending, isOpen) && isOpen;
@@ -35,9 +40,25 @@ internal sealed partial class RespConnection
         finally
         {
             await (_first ?? Task.CompletedTask);
-            await pipe.Output.CompleteAsync();
+            await CompleteOutputAsync();
         }
     }
+
+    // Under TLS this sends what is left, which fails if the client has gone.
+    private async ValueTask CompleteOutputAsync()
+    {
+        try
+        {
+            await pipe.Output.CompleteAsync();
+        }
+        catch (Exception end) when (IsEndOfConnection(end))
+        {
+            // Nobody is left to tell.
+        }
+    }
+
+    private static bool IsEndOfConnection(Exception problem) =>
+        problem is OperationCanceledException or IOException or SocketException or ObjectDisposedException;
 
     // Plain requests that no other reply comes before need not pass the queue, which is the rule for a client that waits for each reply.
     // `ending` is null while the batches are under way: if this method waits for them itself, no other one has to be suspended.
@@ -45,37 +66,9 @@ internal sealed partial class RespConnection
     {
         var flushing = pipe.Output.UnflushedBytes == 0 ? new ValueTask<bool>(true) : FlushAsync();
         await ofBatches.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        ending ??= plain.EndAsync(ofBatches, session); // also if the client does not read
+        ending ??= EndAsync(plain, ofBatches); // also if the client does not read
         var isOpen = await AnswerAsync(plain, ending, await flushing) && await FlushAsync();
         Interlocked.Decrement(ref _queued);
-        return isOpen;
-    }
-
-    // Messages come before replies to what the client sent after it had begun to listen.
-    private async ValueTask<bool> SendAsync(Subscriptions subscriptions)
-    {
-        var (messages, isOpen) = (subscriptions.TakeWaiting(), true);
-        for (var index = 0; isOpen && index < messages.Count; index++)
-        {
-            var (items, version) = messages[index];
-            if (items is [Reply.Simple line])
-            {
-                ReplyWriter.Write(pipe.Output, line, version);
-            }
-            else if (items[^1] is Reply.Bulk(var message) && !ValueRoom.IsSmall(message.Length))
-            {
-                ReplyWriter.WritePush(pipe.Output, items.Count, items.Take(items.Count - 1), version);
-                isOpen = await WriteAsync(message);
-            }
-            else
-            {
-                ReplyWriter.WritePush(pipe.Output, items.Count, items, version);
-            }
-
-            isOpen = isOpen && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
-        }
-
-        subscriptions.NoteSent();
         return isOpen;
     }
 
@@ -108,6 +101,12 @@ internal sealed partial class RespConnection
             return await AnswerAsync(plain, ended, isOpen);
         }
 
+        if (isOpen && session is { Blocked: not null, Version: 3 })
+        {
+            pending = pending with { Reply = new ValueTask<Reply>(pending.Reply.AsTask()) };
+            isOpen = await PushUntilAsync(pending.Reply.AsTask());
+        }
+
         var (reply, place) = (await ReplyOfAsync(pending.Reply), default(ValuePlace));
         pending = pending with { Reply = default }; // it may hold a large value
         var counted = MemoryOf(pending.Request) + (pending.IsCounted ? MemoryOf(reply) : 0);
@@ -134,18 +133,20 @@ internal sealed partial class RespConnection
 
         if (isOpen)
         {
-            isOpen = await WriteAsync(reply, pending.IsSilent) && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
+            isOpen = await WriteAsync(reply, pending.IsSilent);
         }
         else if (reply is Reply.Long many)
         {
             await many.Others.EndAsync();
         }
 
-        if (session.Tracking is { } tracking && pending.Request is { } answered)
+        if (pending.Tracked is { } tracked)
         {
-            connections.Tracker.NoteAnswered(tracking, answered);
+            connections.Tracker.NoteAnswered(tracked, reply);
+            isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await SendAsync(subscriptions));
         }
 
+        isOpen = isOpen && (pipe.Output.UnflushedBytes < FlushBytes || await FlushAsync());
         pending.Request?.Dispose();
         session.Backlog.Add(-counted);
         return isOpen;
@@ -236,7 +237,7 @@ internal sealed partial class RespConnection
 
             return !(await sending).IsCompleted;
         }
-        catch (Exception end) when (end is OperationCanceledException or IOException or InvalidOperationException)
+        catch (Exception end) when (IsEndOfConnection(end) || end is InvalidOperationException)
         {
             return false;
         }

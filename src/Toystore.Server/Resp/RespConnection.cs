@@ -54,7 +54,7 @@ internal sealed partial class RespConnection(
     /// <summary>Serves the connection until either side closes it.</summary>
     public async Task RunAsync()
     {
-        session.Wake = () => _pending.Writer.TryWrite(new PendingReply(default) { IsWake = true }); // if the queue is full, the loop that answers it looks anyway
+        session.Wake = Wake;
         session.Ended = _ended.Task;
         var answering = AnswerAsync();
         try
@@ -67,7 +67,7 @@ internal sealed partial class RespConnection(
             await EndPlainAsync();
             await QueueAsync(new PendingReply(new ValueTask<Reply>(new Reply.Error($"ERR Protocol error: {problem.Message}"))));
         }
-        catch (Exception end) when (end is OperationCanceledException or IOException or ChannelClosedException)
+        catch (Exception end) when (IsEndOfConnection(end) || end is ChannelClosedException)
         {
             // the client is gone
         }
@@ -119,6 +119,7 @@ internal sealed partial class RespConnection(
                 _input.Take(await _input.ReadAsync());
             }
 
+            TakeOutput();
             var unparsed = _input.Unparsed.Length;
             while (!session.IsEnding)
             {
@@ -160,6 +161,7 @@ internal sealed partial class RespConnection(
                 await SendAsync();
             }
 
+            ReleaseOutput();
             if (_input.IsOver || (_input.KeptBytes > 0 && session.HasLeft))
             {
                 return;
@@ -181,7 +183,7 @@ internal sealed partial class RespConnection(
         var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
         if (command is not null)
         {
-            if (isAlone || _claims.Clashes(command, request) || transaction?.Clashes(_claims) == true)
+            if (isAlone || _claims.Clashes(command, request, NeedsOwnRound(command)) || transaction?.Clashes(_claims, HasNoLoop) == true)
             {
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
             }
@@ -192,10 +194,11 @@ internal sealed partial class RespConnection(
                 return;
             }
 
-            _claims.Add(command, request, isPostponed: waits);
+            _claims.Add(command, request, isPostponed: waits, NeedsOwnRound(command));
             transaction?.Claim(_claims);
         }
 
+        await TrackAsync(command, request);
         var mayBegin = !IsPaused(command) || await WaitAsync(command!);
         if (mayBegin && !waits && BytesToWrite(command, request) is var bytes && !ValueRoom.IsSmall(bytes))
         {
@@ -231,6 +234,7 @@ internal sealed partial class RespConnection(
                 {
                     Command = command,
                     Request = request,
+                    Tracked = request.Tracked,
                     Began = began,
                     IsSilent = isSilent,
                 }
@@ -333,7 +337,7 @@ internal sealed partial class RespConnection(
     {
         try
         {
-            return command.RunAsync(session, request);
+            return request.Tracked is { } tracked ? RunTrackedAsync(command, request, tracked) : command.RunAsync(session, request);
         }
         catch (Exception problem)
         {
@@ -341,23 +345,28 @@ internal sealed partial class RespConnection(
         }
     }
 
-    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running) =>
-        QueueAsync(
+    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
+    {
+        var pending = new PendingReply(CountAsync(command, running))
+        {
+            Tracked = request.Tracked,
+            IsSilent = isSilent,
+            IsCounted = IsJob(command),
+        };
+        return QueueAsync(
             request.HasRoom && command is not { Writes: false }
-                ? new PendingReply(EndAsync(command, request, began, CountAsync(command, running)))
+                ? pending with
                 {
-                    IsSilent = isSilent,
-                    IsCounted = IsJob(command),
+                    Reply = EndAsync(command, request, began, pending.Reply),
                 }
-                : new PendingReply(CountAsync(command, running))
+                : pending with
                 {
                     Command = command,
                     Request = request,
                     Began = began,
-                    IsSilent = isSilent,
-                    IsCounted = IsJob(command),
                 }
         );
+    }
 
     private ValueTask QueueAsync(PendingReply pending)
     {
@@ -366,6 +375,11 @@ internal sealed partial class RespConnection(
         Interlocked.Increment(ref _queued);
         _begun++;
         var queuing = _pending.Writer.WriteAsync(pending, CancellationToken.None);
+        if (session.Subscriptions is not null)
+        {
+            ReleaseOutput();
+        }
+
         return queuing.IsCompleted ? queuing : new ValueTask(ReadAheadUntilAsync(queuing.AsTask()));
     }
 

@@ -43,6 +43,9 @@ internal sealed class RespRequest : Words, IDisposable
         (this.Is(0, "TOY.CONSISTENCY"u8) && Count > 3 ? 3 : 0) is var name
         && (this.Is(name, "AUTH"u8) || this.Is(name, "HELLO"u8) || this.Is(name, "ACL"u8));
 
+    /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
+    public TrackedRequest? Tracked { get; set; }
+
     /// <summary>The total length of the words, in bytes.</summary>
     public int Length => _length;
 
@@ -186,6 +189,7 @@ internal sealed class RespRequest : Words, IDisposable
 
         _places?.ForEach(static place => place.Dispose());
         _places = null;
+        Tracked = null;
     }
 
     // A large argument gets an array of its exact length. A rented array could be twice as long, and would be kept in the pool. Many large

@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node.Jobs;
+using Toystore.Node.Publishing;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
@@ -14,6 +15,7 @@ internal sealed class RespSession(long id, Caller first) : ClientState
 {
     private Dictionary<Key, Task<Reply>>? _watched;
     private IDisposable? _tokenUse;
+    private Subscriptions? _subscriptions;
     private int _deletes;
 
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
@@ -140,7 +142,11 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// <summary>
     /// The channels that the client listens to; null if it never did. Once there are any, one loop sends replies and messages alike.
     /// </summary>
-    public Subscriptions? Subscriptions { get; set; }
+    public Subscriptions? Subscriptions
+    {
+        get => Volatile.Read(ref _subscriptions);
+        set => Volatile.Write(ref _subscriptions, value);
+    }
 
     /// <summary>
     /// True if the client may only use commands for listeners, because its version of the protocol cannot tell replies from messages.
@@ -169,6 +175,10 @@ internal sealed class RespSession(long id, Caller first) : ClientState
         get;
         set => Volatile.Write(ref field, value);
     }
+
+    /// <summary>Returns <see cref="Subscriptions"/>, and creates them if needed. Safe to call from any thread.</summary>
+    public Subscriptions EnsureSubscriptions(Listeners listeners) =>
+        LazyInitializer.EnsureInitialized(ref _subscriptions, () => new Subscriptions(listeners, this));
 
     /// <inheritdoc/>
     public override bool ReadsWatched(StoreCommand command, Words request)

@@ -103,7 +103,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         }
 
         using var inner = RespRequest.Of(Enumerable.Range(3, request.Count - 3).Select(index => request[index]), request.Database);
-
+        inner.Tracked = request.Tracked;
         var (command, problem) = commands().Find(inner);
         if (command is null)
         {

@@ -1,47 +1,82 @@
-using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Watching;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// Invalidates the caches of the clients at this node (<c>CLIENT TRACKING</c>). A name is registered before it is read, and invalidated
-/// when the feed reports it, in any database. Whenever the feed may have missed something, all caches are flushed.
+/// Invalidates the caches of the clients at this node (<c>CLIENT TRACKING</c>). As in Redis, clients track names, and a change in any
+/// database invalidates its name. The numbered rules are those of docs/protocols/tracking.md.
 /// </summary>
-internal sealed class Tracker(Func<Feed?> feed) : DoorListener(feed)
+internal sealed partial class Tracker(Func<Feed?> feed) : DoorListener(feed)
 {
+    /// <summary>The name of <see cref="NamesMax"/> in <c>CONFIG</c>.</summary>
+    public const string Setting = "tracking-table-max-keys";
+
     private const long BytesMax = 128 << 20;
     private const int EntryBytes = 150;
 
-    private readonly Lock _lock = new(); // guards the fields below, and every Tracking
+    private readonly Lock _lock = new(); // guards the fields below, and every Tracking; the feed's lock is taken first
     private readonly HashSet<Tracking> _all = [];
     private readonly Dictionary<Key, List<Tracking>> _readers = [];
     private readonly PrefixTable<Tracking> _broadcasts = new();
+    private readonly RecentChanges _changes = new();
     private readonly List<Tracking> _found = [];
     private long _bytes;
     private int _count;
+    private int _evictFrom; // a position in _readers
 
     /// <summary>The number of connections with tracking.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>The number of names beyond which some are invalidated to make space; 0 for no limit.</summary>
+    public long NamesMax
+    {
+        get;
+        set
+        {
+            lock (_lock)
+            {
+                field = value;
+                Trim();
+            }
+        }
+    } = 1_000_000;
+
     /// <inheritdoc/>
     protected override bool IsNeeded => Count > 0;
 
-    /// <summary>Turns tracking on, or changes its options.</summary>
-    public void Begin(RespSession session, TrackingOptions options, RespSession? target)
+    /// <summary>Counts the tracked names, the pairs of a name and its reader, and the prefixes of broadcasts.</summary>
+    public (int Names, int Items, int Prefixes) Totals()
     {
         lock (_lock)
         {
-            var (tracking, names) = (new Tracking(session, options, target), session.Tracking?.Names.ToList() ?? []);
-            End(session);
-            _all.Add(session.Tracking = tracking);
-            _count = _all.Count;
-            names.ForEach(name => Register(tracking, name));
-            foreach (var prefix in options.Prefixes)
-            {
-                _broadcasts.Add(prefix, tracking);
-            }
+            var prefixes = _all.SelectMany(static each => each.Options.Prefixes).DistinctBy(TrackingOptions.TextOf);
+            return (_readers.Count, _all.Sum(static each => each.Names.Count), prefixes.Count());
         }
+    }
+
+    /// <summary>Turns tracking on, or changes its options. Writes that have ended before are not told.</summary>
+    public async Task BeginAsync(RespSession session, TrackingOptions options, RespSession? target)
+    {
+        await CatchUpAsync();
+        await WithFeedAsync(() =>
+        {
+            lock (_lock)
+            {
+                var tracking = session.Tracking ?? new Tracking(session);
+                RemovePrefixes(tracking);
+                tracking.Options = options;
+                tracking.Target = target;
+                foreach (var prefix in options.Prefixes)
+                {
+                    _broadcasts.Add(prefix, tracking);
+                }
+
+                session.Tracking = tracking;
+                _all.Add(tracking);
+                _count = _all.Count;
+            }
+        });
     }
 
     /// <summary>Turns tracking off, if it is on.</summary>
@@ -51,71 +86,22 @@ internal sealed class Tracker(Func<Feed?> feed) : DoorListener(feed)
         {
             if (session.Tracking is { } tracking)
             {
-                Forget(tracking);
+                UnregisterAll(tracking);
+                RemovePrefixes(tracking);
+                session.Tracking = null;
                 _all.Remove(tracking);
-                (session.Tracking, _count) = (null, _all.Count);
-                foreach (var prefix in tracking.Options.Prefixes)
-                {
-                    _broadcasts.Remove(prefix, tracking);
-                }
+                _count = _all.Count;
             }
-        }
-    }
-
-    /// <summary>
-    /// Notes a request as it is taken. A write invalidates its keys at once, so that the clients of one node see each other's writes as
-    /// they do with Redis.
-    /// </summary>
-    public void Note(RespSession session, Command command, RespRequest request)
-    {
-        if (Count == 0 || (session.Transaction is not null && command.Name != "exec"))
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            var (tracking, reads) = (session.Tracking, false);
-            var tracks = tracking?.Options is { } options && (tracking.Caches ?? !options.OptsIn);
-            foreach (
-                var (its, words) in session.Transaction?.Requests.Select(static each => (each.Command, (Words)each.Request))
-                    ?? [(command, request)]
-            )
-            {
-                reads |= Note(tracks ? tracking : null, its, words);
-            }
-
-            if (reads)
-            {
-                tracking!.Begin(request);
-            }
-
-            tracking?.Caches = command.Name == "multi" ? tracking.Caches : CachingOf(tracking, command, request);
-        }
-    }
-
-    /// <summary>Notes that the reply of a request has been written.</summary>
-    public void NoteAnswered(Tracking tracking, RespRequest request)
-    {
-        lock (_lock)
-        {
-            tracking.End(request);
         }
     }
 
     /// <inheritdoc/>
     public override void Take(WatchEvent.OfKey change)
     {
-        var name = Key.From(Databases.NameOf(change.Key));
+        var digest = change is WatchEvent.Expired ? null : Feed?.Keys.ReportedDigestOf(change.Key);
         lock (_lock)
         {
-            Invalidate(name);
-            _found.Clear();
-            _broadcasts.Find(name.Span, _found);
-            foreach (var tracking in _found.Where(each => each.Session.Caller.Permit?.Shows(name.Span) == true))
-            {
-                tracking.Invalidate(name);
-            }
+            Report(change.Key, digest);
         }
     }
 
@@ -124,88 +110,137 @@ internal sealed class Tracker(Func<Feed?> feed) : DoorListener(feed)
     {
         lock (_lock)
         {
-            foreach (var tracking in _all)
+            _changes.NoteGap();
+            FlushAll(except: null);
+        }
+    }
+
+    private static Key NameOf(Key key) => Key.From(Databases.NameOf(key));
+
+    // The key may lie in a whole message of another node, which a waiting push must not keep in memory.
+    private static Key CopyOf(Key key) => Key.From(key.Span.ToArray());
+
+    // Returns the clients that have to be told of a key. The list is valid until the next call.
+    private List<Tracking> ClientsOf(Key key)
+    {
+        var name = NameOf(key);
+        _found.Clear();
+        _broadcasts.Find(name.Span, _found);
+        if (_readers.TryGetValue(name, out var readers))
+        {
+            _found.AddRange(readers);
+        }
+
+        _found.RemoveAll(tracking => !tracking.MayKnow(key));
+        return _found;
+    }
+
+    private void Report(Key key, ulong? digest)
+    {
+        _changes.NoteReport(key, digest);
+        foreach (var tracking in ClientsOf(key))
+        {
+            var write = tracking.Writes.Find(each => each.MayWrite.Contains(key))
+                ?? tracking.Writes.Find(static each => each.WritesOtherKeys);
+            if (write is null)
             {
-                Flush(tracking);
+                Invalidate(tracking, [CopyOf(NameOf(key))]);
+            }
+            else
+            {
+                write.Hold(CopyOf(key), digest);
             }
         }
     }
 
-    private static bool? CachingOf(Tracking tracking, Command command, RespRequest request) =>
-        command.Name != "client" || request.Count != 3 || !request.Is(1, "CACHING"u8) ? null
-        : tracking.Options.OptsIn && request.Is(2, "YES"u8) ? true
-        : tracking.Options.OptsOut && request.Is(2, "NO"u8) ? false
-        : null;
-
-    // Returns true for a read that is tracked. A script counts as a read of the keys that it names.
-    private bool Note(Tracking? tracking, Command command, Words request)
+    private void Invalidate(Tracking tracking, IReadOnlyList<Key> names)
     {
-        var reads = tracking is not null && (command.IsScript || !command.Writes);
-        if (!reads && (!command.Writes || command.IsScript))
+        foreach (var name in names)
         {
-            return false;
+            Unregister(tracking, name);
         }
 
-        foreach (var index in command.KeysOf(request))
-        {
-            if (!Key.TryCreate(request[index], out var name))
-            {
-                continue;
-            }
-
-            if (!reads)
-            {
-                Invalidate(name);
-            }
-            else if (!tracking!.Options.IsBroadcast && !tracking.Names.Contains(name))
-            {
-                Register(tracking, Key.From(name.Span.ToArray()));
-            }
-        }
-
-        return reads;
+        tracking.Send(names);
     }
 
-    private void Register(Tracking tracking, Key name)
+    private void FlushAll(Tracking? except)
     {
-        if (_bytes > BytesMax)
+        foreach (var tracking in _all.Where(each => each != except))
         {
-            Flush(_all.MaxBy(static each => each.Names.Count)!);
-        }
-
-        tracking.Names.Add(name);
-        (_readers.GetValueOrDefault(name) ?? (_readers[name] = new(1))).Add(tracking);
-        _bytes += EntryBytes + name.Length;
-    }
-
-    private void Invalidate(Key name)
-    {
-        if (_readers.Remove(name, out var readers))
-        {
-            var copy = Key.From(name.Span.ToArray());
-            foreach (var tracking in readers)
-            {
-                tracking.Names.Remove(name);
-                tracking.Invalidate(copy);
-                _bytes -= EntryBytes + name.Length;
-            }
+            Flush(tracking);
         }
     }
 
     private void Flush(Tracking tracking)
     {
-        Forget(tracking);
-        tracking.Invalidate(name: null);
+        UnregisterAll(tracking);
+        tracking.SendFlush();
     }
 
-    private void Forget(Tracking tracking)
+    private void Register(Tracking tracking, Key key)
     {
-        foreach (var name in tracking.Names)
+        tracking.DatabasesRead.Add(Databases.Of(key.Span));
+        if (tracking.Names.Contains(NameOf(key)))
         {
-            _ = _readers[name].Remove(tracking) && _readers[name].Count == 0 && _readers.Remove(name);
-            _bytes -= EntryBytes + name.Length;
+            return;
         }
 
-        tracking.Names.Clear();
+        var name = CopyOf(NameOf(key));
+        if (!_readers.TryGetValue(name, out var readers))
+        {
+            _readers[name] = readers = new(1);
+        }
+
+        readers.Add(tracking);
+        tracking.Names.Add(name);
+        _bytes += EntryBytes + name.Length;
+    }
+
+    private void Unregister(Tracking tracking, Key name)
+    {
+        if (!tracking.Names.Remove(name))
+        {
+            return;
+        }
+
+        _bytes -= EntryBytes + name.Length;
+        var readers = _readers[name];
+        readers.Remove(tracking);
+        if (readers.Count == 0)
+        {
+            _readers.Remove(name);
+        }
+    }
+
+    private void UnregisterAll(Tracking tracking) => tracking.Names.ToList().ForEach(name => Unregister(tracking, name));
+
+    private void RemovePrefixes(Tracking tracking)
+    {
+        foreach (var prefix in tracking.Options.Prefixes)
+        {
+            _broadcasts.Remove(prefix, tracking);
+        }
+    }
+
+    // Keeps the table within its limits. A hundredth more is evicted than needed, so that not every read has to search for a name.
+    private void Trim()
+    {
+        while (_bytes > BytesMax)
+        {
+            Flush(_all.MaxBy(static each => each.Names.Count)!);
+        }
+
+        if (NamesMax == 0 || _readers.Count <= NamesMax)
+        {
+            return;
+        }
+
+        // The place varies, because new names fill the gaps of the evicted ones, and would always be the next to go.
+        var kept = (int)(NamesMax - (NamesMax / 100));
+        foreach (var (name, readers) in _readers.Skip(_evictFrom % kept).Take(_readers.Count - kept).ToList())
+        {
+            _evictFrom = (_evictFrom + 1) % kept;
+            readers.ToList().ForEach(tracking => Invalidate(tracking, [name]));
+        }
     }
 }

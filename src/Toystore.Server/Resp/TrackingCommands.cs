@@ -18,7 +18,7 @@ internal sealed class TrackingCommands(Connections connections, Listeners listen
             _ => null,
         };
 
-    // The tracker has noted the answer when the request was taken.
+    // Tracking.NoteTaken has noted the answer already.
     private static Reply Caching(TrackingOptions? options, RespRequest request) =>
         options is null
             ? new Reply.Error("ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled")
@@ -37,6 +37,8 @@ internal sealed class TrackingCommands(Connections connections, Listeners listen
             (options.IsBroadcast, "bcast"),
             (options.OptsIn, "optin"),
             (options.OptsOut, "optout"),
+            (tracking?.Caches == true, "caching-yes"),
+            (tracking?.Caches == false, "caching-no"),
             (options.HasNoLoop, "noloop"),
             (tracking?.IsRedirectBroken == true, "broken_redirect"),
         ];
@@ -66,8 +68,9 @@ internal sealed class TrackingCommands(Connections connections, Listeners listen
         }
 
         options = request.Is(2, "ON"u8) ? options.After(session.Tracking?.Options) : throw new CommandException(Errors.Syntax);
-        session.Subscriptions ??= new Subscriptions(listeners, session);
-        await connections.Tracker.WithFeedAsync(() => connections.Tracker.Begin(session, options, target));
+        session.EnsureSubscriptions(listeners);
+        target?.EnsureSubscriptions(listeners);
+        await connections.Tracker.BeginAsync(session, options, target);
         return Reply.Ok;
     }
 }

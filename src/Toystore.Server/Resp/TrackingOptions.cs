@@ -23,7 +23,7 @@ internal sealed record TrackingOptions
     /// <summary>True if reads after <c>CLIENT CACHING NO</c> are not tracked.</summary>
     public bool OptsOut { get; init; }
 
-    /// <summary>True after <c>NOLOOP</c>, which has no effect: the feed does not say who has written a key.</summary>
+    /// <summary>True if the client is not told of its own writes.</summary>
     public bool HasNoLoop { get; init; }
 
     /// <summary>Reads the options of a request, with the errors of Redis.</summary>
@@ -85,21 +85,30 @@ internal sealed record TrackingOptions
                 ? "You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling it with a different mode."
             : all.Count > PrefixesMax || all.Exists(static prefix => prefix.Length > Key.BytesMax)
                 ? $"A client has at most {PrefixesMax} prefixes of {Key.BytesMax} bytes."
-            : Overlap(all);
+            : Overlap(all, existing: earlier?.Prefixes.Count ?? 0);
         return problem is null ? this with { Prefixes = all } : throw new CommandException($"ERR {problem}");
     }
 
-    private static string TextOf(ReadOnlyMemory<byte> prefix) => System.Text.Encoding.Latin1.GetString(prefix.Span);
+    /// <summary>Returns a prefix as Latin-1 text.</summary>
+    public static string TextOf(ReadOnlyMemory<byte> prefix) => System.Text.Encoding.Latin1.GetString(prefix.Span);
 
-    private static string? Overlap(List<ReadOnlyMemory<byte>> prefixes)
+    // Returns the error if one prefix begins with another; otherwise null. The connection had the first `existing` of them before.
+    private static string? Overlap(List<ReadOnlyMemory<byte>> prefixes, int existing)
     {
-        var sorted = prefixes.Select(TextOf).Order(StringComparer.Ordinal).ToList();
-        return sorted
-            .Zip(sorted.Skip(1))
-            .Where(static two => two.Second.StartsWith(two.First, StringComparison.Ordinal))
-            .Select(static two =>
-                $"Prefix '{Errors.Shown(two.First)}' overlaps with another provided prefix '{Errors.Shown(two.Second)}'. Prefixes for a single client must not overlap."
-            )
-            .FirstOrDefault();
+        var sorted = prefixes.Select(TextOf).Index().OrderBy(static each => each.Item, StringComparer.Ordinal).ToList();
+        foreach (var (shorter, longer) in sorted.Zip(sorted.Skip(1)))
+        {
+            if (longer.Item.StartsWith(shorter.Item, StringComparison.Ordinal))
+            {
+                var (first, second) = shorter.Index < longer.Index ? (shorter, longer) : (longer, shorter);
+                var overlap =
+                    first.Index < existing
+                        ? $"'{Errors.Shown(second.Item)}' overlaps with an existing prefix '{Errors.Shown(first.Item)}'"
+                        : $"'{Errors.Shown(first.Item)}' overlaps with another provided prefix '{Errors.Shown(second.Item)}'";
+                return $"Prefix {overlap}. Prefixes for a single client must not overlap.";
+            }
+        }
+
+        return null;
     }
 }

@@ -63,15 +63,16 @@ internal sealed class Transaction(int database)
         return false;
     }
 
-    /// <summary>True if the transaction has to wait until earlier requests have ended.</summary>
-    public bool Clashes(Claims claims) =>
+    /// <summary>True if the transaction has to wait until earlier requests have ended (<see cref="Claims.Clashes"/>).</summary>
+    public bool Clashes(Claims claims, bool isOutsideQueue) =>
         _requests.Exists(each =>
-            each.Command.Store is not null && claims.Clashes(each.Command.Queued ?? each.Command, each.Request, _spansSlots)
+            each.Command.Store is not null
+            && claims.Clashes(each.Command.Queued ?? each.Command, each.Request, _spansSlots || isOutsideQueue)
         );
 
     /// <summary>Adds the keys of the transaction to those in progress.</summary>
     public void Claim(Claims claims) =>
-        _requests.ForEach(each => claims.Add(each.Command.Queued ?? each.Command, each.Request, isAtHub: _spansSlots));
+        _requests.ForEach(each => claims.Add(each.Command.Queued ?? each.Command, each.Request, isOutsideQueue: _spansSlots));
 
     /// <summary>Queues a request, and returns its reply for now.</summary>
     public Reply Add(Command command, RespRequest request)

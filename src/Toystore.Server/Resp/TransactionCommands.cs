@@ -22,7 +22,7 @@ internal static class TransactionCommands
                 IgnoresPauses = true,
                 IsAlone = false,
             },
-            Own("exec", 1, (session, _) => RunAsync(session)) with
+            Own("exec", 1, (session, request) => RunAsync(session, request.Tracked?.Footprint)) with
             {
                 Writes = true,
             },
@@ -119,7 +119,7 @@ internal static class TransactionCommands
         return problem ?? Reply.Ok;
     }
 
-    private static async ValueTask<Reply> RunAsync(RespSession session)
+    private static async ValueTask<Reply> RunAsync(RespSession session, Footprint? footprint)
     {
         var (transaction, watched) = End(session);
         if (transaction is not { IsSpoiled: false, Requests: var requests })
@@ -160,6 +160,7 @@ internal static class TransactionCommands
         var job = new Job(Translated(requests, replies))
         {
             IsTransaction = true,
+            Footprint = footprint,
             User = requests.Any(static each => each.Command.IsScript) ? caller.UserOfScripts() : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };

@@ -1,0 +1,203 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Watching;
+
+namespace Toystore.Server.Resp;
+
+/// <content>The stages of a <see cref="TrackedRequest"/>, in their order. They put the feed's reports in order with replies.</content>
+internal sealed partial class Tracker
+{
+    private const int NoLoopKeysMax = 256; // of one request; each costs a quorum read
+
+    /// <summary>The present moment, for <see cref="AfterWriteAsync(IReadOnlyCollection{Key}, long, bool)"/>.</summary>
+    public long Now => _changes.Now;
+
+    /// <summary>Lets the feed catch up if earlier writes would be taken for changes during the request (rules 4 and 6).</summary>
+    public async ValueTask PrepareAsync(TrackedRequest request)
+    {
+        if (request.Tracking is not { } tracking || Feed is not { } joined)
+        {
+            return;
+        }
+
+        List<Key> own;
+        lock (_lock)
+        {
+            own = tracking.Options.HasNoLoop
+                ? [.. request.MayWrite.Where(key => ClientsOf(key).Contains(tracking)).Take(NoLoopKeysMax)]
+                : [];
+            if (own.Count == 0 && !request.MayRead.Any(_changes.AwaitsReport))
+            {
+                return;
+            }
+        }
+
+        var states = await Task.WhenAll(own.Select(key => joined.ReadAsync(key).AsTask()));
+        if (await CatchUpAsync() == CatchUp.Lagging)
+        {
+            return;
+        }
+
+        lock (joined.Lock)
+        {
+            foreach (var (key, state) in own.Zip(states))
+            {
+                if (state is not null && !joined.Keys.HasUnreported(key))
+                {
+                    (request.ToldBefore ??= [])[key] = state.Digest;
+                }
+            }
+        }
+    }
+
+    /// <summary>Notes that a request begins to run. A read with a large reply may run again.</summary>
+    public void NoteBegun(TrackedRequest request)
+    {
+        request.Began = Now;
+        NoteRunning(request, isRunning: true);
+
+        // The flush goes first, and spares the clients a push for each key. Keys that they read meanwhile are registered as usual.
+        if (request.Flushes)
+        {
+            lock (_lock)
+            {
+                request.HoldsFlush = true;
+                FlushAll(except: request.Tracking);
+            }
+        }
+    }
+
+    /// <summary>Makes a client's own write hold back invalidations, or sends those that it has held back (rule 5).</summary>
+    public void NoteRunning(TrackedRequest request, bool isRunning)
+    {
+        if (request is not { Writes: true, Tracking: { } tracking })
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (isRunning)
+            {
+                tracking.Writes.Add(request);
+            }
+            else
+            {
+                Release(request, stale: []);
+            }
+        }
+    }
+
+    /// <summary>Completes when a write that has ended may be answered.</summary>
+    public async ValueTask AfterWriteAsync(TrackedRequest request)
+    {
+        var keys = request.KeysWritten;
+        await AfterWriteAsync(keys, request.Began, mustCatchUp: request.HasUnknownWrites || request.KeysRead.Any(keys.Contains));
+
+        // Another connection's pushes have no order with this reply, which may wait for its client to read.
+        if (request.Tracking is { Target: not null })
+        {
+            NoteRunning(request, isRunning: false);
+        }
+    }
+
+    /// <summary>Completes when the clients at this node have been told of writes that began at a moment, and have ended (rule 3).</summary>
+    public async ValueTask AfterWriteAsync(IReadOnlyCollection<Key> keys, long began, bool mustCatchUp = false)
+    {
+        lock (_lock)
+        {
+            if (!mustCatchUp && keys.All(key => ClientsOf(key).Count == 0))
+            {
+                foreach (var key in keys)
+                {
+                    _changes.NoteWrite(key);
+                }
+
+                return;
+            }
+        }
+
+        var isComplete = await CatchUpAsync() == CatchUp.Complete;
+        if (Feed is not { } joined)
+        {
+            return;
+        }
+
+        lock (joined.Lock)
+        {
+            lock (_lock)
+            {
+                foreach (var key in keys.Where(key => joined.Keys.HasUnreported(key) || !(isComplete || _changes.WasReported(key, began))))
+                {
+                    Report(key, digest: null);
+                }
+            }
+        }
+    }
+
+    /// <summary>Registers the keys of a request whose reply has just been written, and sends the pushes that follow it (rule 1).</summary>
+    public void NoteAnswered(TrackedRequest request, Reply reply)
+    {
+        if (request.Tracking is null && request.Session.Tracking is null)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            var stale = new List<Key>();
+            if (request.Session.Tracking is { } tracking)
+            {
+                foreach (var key in request.KeysRead)
+                {
+                    // A transaction turns tracking on only after it has read its keys.
+                    if (tracking != request.Tracking || _changes.HasChanged(key, request.Began, except: request.OwnWriteOf(key)?.After))
+                    {
+                        stale.Add(CopyOf(key));
+                    }
+                    else if (!tracking.Options.IsBroadcast)
+                    {
+                        Register(tracking, key);
+                    }
+                }
+            }
+
+            request.HoldsFlush |= request.HasUnknownReads && reply is not (Reply.Error or Reply.NullArray);
+            Release(request, stale);
+            Trim();
+        }
+    }
+
+    // Invalidates the keys that a request has held back, and these others.
+    private void Release(TrackedRequest request, List<Key> stale)
+    {
+        request.Tracking?.Writes.Remove(request);
+        stale.AddRange(request.TakeHeld());
+        if (request.Session.Tracking is not { } tracking)
+        {
+            return;
+        }
+
+        if (request.HoldsFlush)
+        {
+            request.HoldsFlush = false;
+            Flush(tracking);
+        }
+        else if (stale.Count > 0)
+        {
+            Invalidate(tracking, [.. stale.Select(NameOf).Distinct()]);
+        }
+    }
+
+    private async ValueTask<CatchUp> CatchUpAsync()
+    {
+        var began = Now;
+        var result = Feed is { } joined ? await joined.CatchUpAsync() : CatchUp.Lagging;
+        lock (_lock)
+        {
+            _changes.NoteCaughtUp(began);
+        }
+
+        return result;
+    }
+}
