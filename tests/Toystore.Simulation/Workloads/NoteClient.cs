@@ -48,7 +48,7 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
             Words.Of("getdel", note),
         ]);
         world.Trace.Note(name, $"asks {world.Nodes[node].Id} for {read.Text(0)} of {note}");
-        if (await BankClient.AskAsync(world, node, new Job([read.Kept()])) is Reply.Null)
+        if (await world.AskNodeAsync<Reply?>(node, engine => ReadAsync(engine.Commands, note, read), null) is Reply.Null)
         {
             world.Violations.Add(
                 FailureKind.Outcome,
@@ -56,5 +56,15 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
                 $"{read.Text(0)} through {world.Nodes[node].Id} misses {note}, which W owners held before it began."
             );
         }
+    }
+
+    // An owner may ask for a recovery at any time, but seldom does so in the round of a read. The first job leaves at once, and the others
+    // wait for it, and share a batch.
+    private async ValueTask<Reply?> ReadAsync(CommandRouter commands, Key note, Words read)
+    {
+        var recoveries = Enumerable.Range(0, chance.Next(3)).Select(_ => commands.RecoverAsync(Slot.Of(note))).ToList();
+        var reply = await commands.RunAsync(new Job([read.Kept()]));
+        await Task.WhenAll(recoveries);
+        return reply;
     }
 }
