@@ -288,7 +288,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public bool Delete(Key key)
     {
         var content = this[key].Content;
-        if (content != default || this[key].IsUnread)
+        if (content != default || this[key].IsUnread || this[key].HasHiddenValue)
         {
             Set(key, default);
         }

@@ -28,6 +28,9 @@ internal class OpenKey(Key key, KeyContent found)
     /// <summary>True if too few members have said what the key holds, so that it may have a string that this node does not know.</summary>
     public bool IsUnread { get; init; }
 
+    /// <summary>True if the key looks absent, but has a sibling that a later delete or an expired value hides from commands.</summary>
+    public bool HasHiddenValue { get; init; }
+
     /// <summary>True for a copy of a key in another slot, which cannot be written.</summary>
     public bool IsForeign { get; init; }
 

@@ -129,8 +129,8 @@ public static class RecordFormat
 
     /// <summary>
     /// Finds the value that a reader sees where the last write wins, in the bytes of a record; null if it sees none. Returns false for a
-    /// record that <see cref="TryDecode"/> would not read, a large one, and one of a collection. Allocates nothing.
-    /// <paramref name="digest"/>: see <see cref="Container.Digest"/>.
+    /// record that <see cref="TryDecode"/> would not read, a large one, one of a collection, and one that only looks absent because its
+    /// last write hides a value. Allocates nothing. <paramref name="digest"/>: see <see cref="Container.Digest"/>.
     /// </summary>
     public static bool TryReadLastValue(
         in StoreKey key,
@@ -147,6 +147,7 @@ public static class RecordFormat
             || record[0] != Kind
             || !LastWriteOfBytes.TryRead(record[payload], out var last, out digest)
             || last.MeetsCollection
+            || (last.FollowsValue && !last.IsVisible(now))
         )
         {
             return false;

@@ -16,6 +16,9 @@ internal sealed class ClusterSink(IToystore store, TransferOptions options, Writ
 {
     private const ulong FirstPosition = 1UL << 63; // below all that RPUSH gives, and above all that LPUSH does
 
+    // As the last sibling, it hides the others from Redis clients just as a concurrent delete does.
+    private static readonly Value Expired = new(default, null, DateTimeOffset.UnixEpoch.AddDays(1));
+
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
     private readonly Outage _outage = new(options.Parallel);
 
@@ -29,7 +32,7 @@ internal sealed class ClusterSink(IToystore store, TransferOptions options, Writ
 
         var failure = part switch
         {
-            KeyPart.Values values => await PutAsync(key, values.All, cancellationToken),
+            KeyPart.Values values => await PutAsync(key, values.AreHidden ? [.. values.All, Expired] : values.All, cancellationToken),
             KeyPart.Page page => await AddAsync(key, page, cancellationToken),
             _ => throw new ArgumentOutOfRangeException(nameof(part)),
         };

@@ -3,6 +3,7 @@ using System.Text;
 using Toystore.Cli.Transfer;
 using Toystore.Commands.Streams;
 using Toystore.Core;
+using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Moving;
 
@@ -61,12 +62,8 @@ internal sealed class ClusterSource(IToystore store, TransferOptions options, Re
         var name = Databases.NameOf(key)[_prefix.Length..];
         switch (await retries.GetAsync(store, key, reads, cancellationToken))
         {
-            case ReadOutcome.Found(var values, _):
-                _outage.Note(null);
-                yield return new KeyPart.Values(
-                    name,
-                    [.. values.Select(static value => value.ContentType == NoContentType ? value with { ContentType = null } : value)]
-                );
+            case ReadOutcome.Found found:
+                yield return await ValuesAsync(key, name, found, cancellationToken);
                 break;
             case ReadOutcome.Invalid { IsCollection: true }:
                 await foreach (var part in PagesAsync(key, name, cancellationToken))
@@ -81,6 +78,28 @@ internal sealed class ClusterSource(IToystore store, TransferOptions options, Re
                 yield return Failed(name, failure);
                 break;
         }
+    }
+
+    // A read of siblings does not say whether a later delete stands beside them, so the last write is read too.
+    private async Task<KeyPart> ValuesAsync(
+        Key key,
+        ReadOnlyMemory<byte> name,
+        ReadOutcome.Found found,
+        CancellationToken cancellationToken
+    )
+    {
+        var last =
+            reads.Policy == ConflictPolicy.LastWriteWins
+                ? found
+                : await retries.GetAsync(store, key, reads with { Policy = ConflictPolicy.LastWriteWins }, cancellationToken);
+        if (last is not (ReadOutcome.Found or ReadOutcome.NotFound or ReadOutcome.Invalid { IsCollection: true }))
+        {
+            return Failed(name, last);
+        }
+
+        _outage.Note(null);
+        var values = found.Values.Select(static value => value.ContentType == NoContentType ? value with { ContentType = null } : value);
+        return new KeyPart.Values(name, [.. values]) { AreHidden = last is ReadOutcome.NotFound };
     }
 
     private async IAsyncEnumerable<KeyPart> PagesAsync(

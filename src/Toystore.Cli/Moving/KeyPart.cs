@@ -23,6 +23,12 @@ internal abstract record KeyPart(ReadOnlyMemory<byte> Name)
     /// <param name="All">At least one value; several if they were written concurrently, with the last write last.</param>
     public sealed record Values(ReadOnlyMemory<byte> Name, IReadOnlyList<Value> All) : KeyPart(Name)
     {
+        /// <summary>
+        /// True if the key's last write is a concurrent delete, or has expired. Only readers of siblings then see the values, and Redis
+        /// clients see no key.
+        /// </summary>
+        public bool AreHidden { get; init; }
+
         public override bool IsFirst => true;
 
         public override long Bytes => All.Sum(static value => (long)value.Bytes.Length);

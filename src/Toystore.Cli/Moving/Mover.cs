@@ -41,7 +41,7 @@ internal static class Mover
             case KeyPart.Page page when !(page.ExpiresAt <= now):
                 return part;
             case KeyPart.Values values when values.All.Where(value => !(value.ExpiresAt <= now)).ToList() is { Count: > 0 } live:
-                return values with { All = live };
+                return values with { All = live, AreHidden = values.AreHidden || values.All[^1].ExpiresAt <= now };
             default:
                 report.Tally.Skip();
                 return null;

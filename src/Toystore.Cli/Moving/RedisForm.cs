@@ -14,8 +14,15 @@ internal sealed class RedisForm(IKeySink sink, MoveReport report) : IKeySink
     private bool _hasTwins;
 
     /// <inheritdoc/>
-    public ValueTask WriteAsync(KeyPart part, CancellationToken cancellationToken) =>
-        sink.WriteAsync(
+    public ValueTask WriteAsync(KeyPart part, CancellationToken cancellationToken)
+    {
+        if (part is KeyPart.Values { AreHidden: true })
+        {
+            report.Remark("Redis does not get these keys: their last write is a delete, or has expired.", part.Name);
+            return default;
+        }
+
+        return sink.WriteAsync(
             part switch
             {
                 KeyPart.Values values => Reduced(values),
@@ -24,6 +31,7 @@ internal sealed class RedisForm(IKeySink sink, MoveReport report) : IKeySink
             },
             cancellationToken
         );
+    }
 
     /// <inheritdoc/>
     public ValueTask CompleteAsync(CancellationToken cancellationToken) => sink.CompleteAsync(cancellationToken);

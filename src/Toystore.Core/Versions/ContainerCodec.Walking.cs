@@ -215,6 +215,9 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
     /// <summary>True for a last write if it, or a version before it, belongs to a collection or is a counter.</summary>
     internal bool MeetsCollection { get; init; }
 
+    /// <summary>True for a last write if a version before it is no tombstone.</summary>
+    internal bool FollowsValue { get; init; }
+
     /// <summary>True if readers see the version at this time: it is no tombstone, and has not expired.</summary>
     public bool IsVisible(UnixTime now) => Kind != ValueKind.Tombstone && !(ExpiresAt is { } at && at <= now);
 }
@@ -244,7 +247,12 @@ public struct LastWriteOfBytes : IContainerVisitor
 
     void IContainerVisitor.Live(in WalkedVersion version)
     {
-        _last = version with { MeetsCollection = _last.MeetsCollection || version.Kind > ValueKind.Tombstone }; // versions come in ascending order
+        // Versions come in ascending order.
+        _last = version with
+        {
+            MeetsCollection = _last.MeetsCollection || version.Kind > ValueKind.Tombstone,
+            FollowsValue = _last.FollowsValue || (_last.Dot != default && _last.Kind != ValueKind.Tombstone),
+        };
         _digest ^= DotHash.Of(version.Dot);
     }
 }

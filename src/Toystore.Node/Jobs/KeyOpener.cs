@@ -58,6 +58,7 @@ internal sealed class KeyOpener(
             {
                 Version = VersionOf(record, value is not null, 0),
                 IsUnread = certainty < Certainty.Sloppy,
+                HasHiddenValue = value is null && Presentation.Values(record, ConflictPolicy.Siblings, moment).Length > 0,
                 Transient = transient,
             };
         }

@@ -132,7 +132,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     public async ValueTask<Reply> DeleteAsync(Key key) =>
         await GetForWriteAsync(key) switch
         {
-            (null, null) => Reply.Zero,
+            (null, null) => await DeleteHiddenAsync(key),
             (_, var problem) when problem == Errors.WrongType => await RunPartAsync(Words.Of("del", key)),
             (_, var problem) when Errors.IsUnavailable(problem) => await DeleteUnreadAsync(key),
             _ => await SetAsync(key, null) ?? Reply.One,
@@ -226,6 +226,20 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             ReadOutcome.NotFound => (null, null),
             var outcome => (null, Errors.Of(outcome)),
         };
+
+    // A key that looks absent may still have a value that lost to a concurrent delete. Readers of siblings see it, so it has to go too.
+    private async ValueTask<Reply> DeleteHiddenAsync(Key key)
+    {
+        var (sibling, problem) = await ReadAsync(key, Read with { Policy = ConflictPolicy.Siblings, R = client.R, RefusesStale = true });
+        if (sibling is null)
+        {
+            return problem is null || problem == Errors.WrongType ? Reply.Zero : problem;
+        }
+
+        // The sibling may instead have been written since the first read. The delete then counts as the earlier of the two.
+        var (written, failure) = await GetForWriteAsync(key);
+        return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
+    }
 
     // Too few members say what the key holds, but the nearest one may have a collection. A plain delete would leave its elements, and a
     // write on the other side of a partition would show them all again.

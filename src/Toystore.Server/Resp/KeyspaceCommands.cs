@@ -258,8 +258,10 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // The deletes go on if the client leaves, as any other write does. Returns the error that has ended them; null if all are done.
     private async Task<Reply?> DeleteAllAsync(RespSession session, int database)
     {
+        // The listing includes the keys whose value has lost to a concurrent delete, which only readers of siblings see.
+        var options = Listing(database, ListOptions.LimitMax) with { Policy = ConflictPolicy.Siblings };
         ListOutcome listed;
-        for (var options = Listing(database, ListOptions.LimitMax); (listed = await store.ListAsync(options)) is ListOutcome.Page page; )
+        while ((listed = await store.ListAsync(options)) is ListOutcome.Page page)
         {
             // Deletes that begin together on one thread join one batch.
             foreach (var some in page.Keys.Chunk(DeletesAtOnce))

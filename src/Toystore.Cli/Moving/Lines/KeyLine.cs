@@ -35,6 +35,11 @@ internal static class KeyLine
         {
             case KeyPart.Values values:
                 WriteAll(json, "values", values.All, Write);
+                if (values.AreHidden)
+                {
+                    json.WriteBoolean("hidden", true);
+                }
+
                 json.WriteEndObject();
                 break;
             case KeyPart.Page page:

@@ -11,7 +11,7 @@ namespace Toystore.Cli.Moving.Lines;
 /// <param name="valueBytesMax">The length of the longest JSON value that is held in memory.</param>
 internal sealed class LinesReader(Stream file, int valueBytesMax)
 {
-    private static readonly string[] Members = ["db", "key", "type", "values", "expiresAt", "elements", "stream", "incomplete"];
+    private static readonly string[] Members = ["db", "key", "type", "values", "expiresAt", "elements", "stream", "incomplete", "hidden"];
 
     private readonly JsonTokens _tokens = new(file, valueBytesMax);
 
@@ -83,9 +83,9 @@ internal sealed class LinesReader(Stream file, int valueBytesMax)
 
         if (Needed("type").GetString() == KeyLine.StringType)
         {
-            KeyLine.Allow(members.Keys, "db", "key", "type", "values");
+            KeyLine.Allow(members.Keys, "db", "key", "type", "values", "hidden");
             yield return Needed("values").EnumerateArray().Select(KeyLine.ReadValue).ToList() is { Count: > 0 } values
-                ? new KeyPart.Values(Name(), values) { Database = Database() }
+                ? new KeyPart.Values(Name(), values) { Database = Database(), AreHidden = Given("hidden")?.GetBoolean() == true }
                 : throw new FormatException("'values' must have at least one value.");
             yield break;
         }
