@@ -1,3 +1,4 @@
+using Toystore.Commands.Streams;
 using Toystore.Core;
 
 namespace Toystore.Commands;
@@ -27,6 +28,9 @@ internal sealed partial class Collection(KeyType type)
 
     /// <summary>An estimate of the memory that the collection takes, in bytes.</summary>
     public long Memory => Length + ((long)Count * (BytesOfElement + (_orders.Length * BytesOfRank))) + MemoryOfExpiries;
+
+    /// <summary>The part of <see cref="Memory"/> that a stream's groups, consumers and pending entries take, without orders.</summary>
+    public long MemoryOfGroups { get; private set; }
 
     /// <summary>The elements in no particular order. The collection must not change while they are enumerated.</summary>
     public IReadOnlyCollection<Element> All => _elements;
@@ -91,6 +95,7 @@ internal sealed partial class Collection(KeyType type)
         }
 
         Length += (after?.Length ?? 0) - (before?.Length ?? 0);
+        MemoryOfGroups += GroupMemoryOf(after) - GroupMemoryOf(before);
         foreach (var order in _orders)
         {
             order.Replace(before, after);
@@ -115,6 +120,21 @@ internal sealed partial class Collection(KeyType type)
         return _orders[^1];
     }
 
+    /// <summary>Returns the role of an element in this collection.</summary>
+    public ElementRole RoleOf(Element element) =>
+        type != KeyType.Stream
+            ? ElementRole.Content
+            : element.Name.Span switch
+            {
+                [StoredBytes.Figures] => ElementRole.Figures,
+                [StoredBytes.Pending, ..] => ElementRole.Pending,
+                [StoredBytes.Group or StoredBytes.Consumer, ..] => ElementRole.Reader,
+                _ => ElementRole.Content,
+            };
+
+    private long GroupMemoryOf(Element? element) =>
+        element is not null && RoleOf(element) is ElementRole.Pending or ElementRole.Reader ? BytesOfElement + element.Length : 0;
+
     private void Change(Element? before, Element? after)
     {
         OpenAs?.Keyspace.BeforeChange(OpenAs, this, before, after);
@@ -136,4 +156,20 @@ internal sealed partial class Collection(KeyType type)
 
         public Element Create(ReadOnlySpan<byte> alternate) => new(alternate, default);
     }
+}
+
+/// <summary>The things that an element can stand for.</summary>
+internal enum ElementRole
+{
+    /// <summary>A field, a member, an item, or an entry of a stream.</summary>
+    Content,
+
+    /// <summary>The figures of a stream, which removals write.</summary>
+    Figures,
+
+    /// <summary>A group or a consumer of a stream.</summary>
+    Reader,
+
+    /// <summary>A pending entry of a group.</summary>
+    Pending,
 }

@@ -19,6 +19,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     private readonly Dictionary<Key, OpenKey> _open = [];
     private readonly List<Change> _journal = [];
+    private readonly CollectionLimit _collectionLimit = new(limits.CollectionBytesMax);
     private List<ScriptRefusal>? _refusals;
     private ulong? _seed;
     private NodeRandom? _draws;
@@ -133,6 +134,10 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         {
             UndoTo(mark);
             return problem.Reply;
+        }
+        finally
+        {
+            _collectionLimit.Reset();
         }
     }
 
@@ -315,16 +320,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             throw new CommandException(Errors.TooLong);
         }
 
-        if (after?.Length > (before?.Length ?? -1) && collection.Memory + after.Length > limits.CollectionBytesMax)
-        {
-            throw new CommandException(
-                Errors.Of(
-                    ErrorCause.TooLarge,
-                    $"A collection has to fit into {limits.CollectionBytesMax >> 20} MiB of this node's memory: remove elements, or spread them over several keys."
-                )
-            );
-        }
-
+        _collectionLimit.BeforeChange(collection, before, after);
         Note(key, new Change.OfElement(key, collection, before, after));
         AddedBytes += after is null ? 0 : Collection.BytesOfElement + after.Length;
     }
@@ -336,6 +332,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         var mark = _journal.Count;
         NoteCommand(command, request);
         var reply = command.Run(this, request);
+        _collectionLimit.AfterCommand(_journal, mark);
         if (NotesEvents && _journal.Count > mark && !command.IsOfOneSlot)
         {
             _journal.AddRange(KeyEvents.Of(command, request, _journal[mark..]));
