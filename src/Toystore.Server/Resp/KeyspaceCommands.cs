@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Requests;
 using Toystore.Server.Access;
 using Toystore.Storage;
 
@@ -264,9 +265,9 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         while ((listed = await store.ListAsync(options)) is ListOutcome.Page page)
         {
             // Deletes that begin together on one thread join one batch.
-            foreach (var some in page.Keys.Chunk(DeletesAtOnce))
+            foreach (var some in Enumerable.Range(0, page.Keys.Count).Chunk(DeletesAtOnce))
             {
-                var problems = await Task.WhenAll(some.Select(key => session.Keys.SetAsync(key, null).AsTask()));
+                var problems = await Task.WhenAll(some.Select(index => DeleteListedAsync(session, page, index)));
                 if (Array.Find(problems, static problem => problem is not null) is { } failure)
                 {
                     return failure;
@@ -285,6 +286,12 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
         return ErrorOf(listed);
     }
+
+    // A plain delete covers only the siblings of a string that its coordinator has. DEL reads first, which repairs a copy that lacks some.
+    private static async Task<Reply?> DeleteListedAsync(RespSession session, ListOutcome.Page page, int index) =>
+        page.Keys is ListedKeys keys && keys.Listed[index].Container is { Siblings.Length: > 1, Level: < ClusterLevel.OfCollections }
+            ? await session.Keys.DeleteAsync(page.Keys[index]) as Reply.Error
+            : await session.Keys.SetAsync(page.Keys[index], null);
 
     // Returns the keys of one database, and the counts of all if the owners have them at hand. Those that are still reading their disks
     // after a start have not, and the keys of all pages are counted then.
