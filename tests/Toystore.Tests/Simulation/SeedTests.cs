@@ -387,6 +387,12 @@ public sealed class SeedTests
     [Fact]
     public void A_recovery_ends_although_its_election_has_used_up_the_timeout() => Assert.Null(Replay.Failure(27_001_020));
 
+    // Both fail with the planted bug recovery-confirms-reads.
+    [Theory]
+    [InlineData(25_000_009)]
+    [InlineData(25_000_019)]
+    public void A_script_sees_a_finished_plain_write_while_one_link_is_cut(ulong seed) => Assert.Null(Replay.Failure(seed));
+
     [Fact]
     public void A_sole_owner_that_loses_power_keeps_its_accounts_with_fsync() => Assert.Null(Replay.Failure(25_003_484, [1]));
 
