@@ -35,7 +35,7 @@ public sealed record ClusterStatus(
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
 
-    /// <summary>Problems of the configuration, each with its remedy; null if there are none. They do not affect <see cref="Healthy"/>.</summary>
+    /// <summary>Configuration problems with their remedies; null if there are none. They do not affect <see cref="Healthy"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Warnings { get; init; }
 }

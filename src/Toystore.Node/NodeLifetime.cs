@@ -209,6 +209,8 @@ internal sealed class NodeLifetime : IAsyncDisposable
         )
         {
             Level = ClusterLevel.Newest,
+            CannotWrite = true,
+            Settings = _options.SharedValues(),
             PeerTls = _options.PeerTlsInUse?.ToString().ToLowerInvariant(),
         };
     }

@@ -21,7 +21,7 @@ public sealed partial class ToystoreNode
     /// <summary>The clients that Sentinels have sent to this node.</summary>
     internal SentinelClients SentinelClients { get; } = new();
 
-    /// <summary>The port at which the Sentinel listens, minus the port at which Redis clients are served; null without a Sentinel.</summary>
+    /// <summary>The Sentinel's listening port minus the Redis listening port; null without a Sentinel.</summary>
     internal int? SentinelPortOffset { get; set; }
 
     // A container publishes other ports than it listens at. The Sentinel's is taken to be shifted as far as the announced Redis port.

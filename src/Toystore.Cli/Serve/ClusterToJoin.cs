@@ -31,6 +31,9 @@ internal sealed class ClusterToJoin : ISettingSource
     /// <summary>The node settings that were inherited from the cluster. They apply where no other source has a value.</summary>
     public required ISettingSource Inherited { get; init; }
 
+    /// <summary>True if the node has no store yet.</summary>
+    public bool IsNew { get; init; }
+
     /// <inheritdoc/>
     public IReadOnlyList<Setting> Find(string name) =>
         name switch
@@ -80,7 +83,8 @@ internal sealed class ClusterToJoin : ISettingSource
             report,
             TimeProvider.System.GetUtcNow()
         );
-        if (!RetiredStore.IsStore(directory))
+        var isNew = !RetiredStore.IsStore(directory);
+        if (isNew && report is not null)
         {
             using var members = new ToystoreHttpClient(clientOf(nodes) with { Timeout = PatienceAtFirst });
             InheritedSettings.Write(directory, (await members.StatusAsync(cancellationToken)).Members, Said(SettingNames.Redis)?.Text);
@@ -93,7 +97,11 @@ internal sealed class ClusterToJoin : ISettingSource
             self += Said(name) is { } said ? $",{part}={said.Text}" : "";
         }
 
-        return new ClusterToJoin(cluster, id, new Setting(self, "this node")) { Inherited = InheritedSettings.Read(directory) };
+        return new ClusterToJoin(cluster, id, new Setting(self, "this node"))
+        {
+            IsNew = isNew,
+            Inherited = InheritedSettings.Read(directory),
+        };
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
     }

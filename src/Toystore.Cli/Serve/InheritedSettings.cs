@@ -25,10 +25,10 @@ internal static class InheritedSettings
         return ClusterFile.Parse(File.Exists(path) ? TextFile.Read(path) : "{}", path);
     }
 
-    /// <summary>Stores the settings that most members have. <paramref name="redis"/> is the new node's Redis address, if any.</summary>
+    /// <summary>Stores the cluster's settings. <paramref name="redis"/> is the new node's Redis address, if any.</summary>
     public static void Write(string directory, IReadOnlyList<MemberStatus> members, string? redis)
     {
-        var settings = SharedSettings.Inherited.ToDictionary(SettingNames.Property, name => MemberSettings.MostCommon(members, name));
+        var settings = SharedSettings.Inherited.ToDictionary(SettingNames.Property, name => MemberSettings.OfOldest(members, name));
         settings[SettingNames.Property("sentinel-port")] = SentinelPort(members, redis)?.ToString(CultureInfo.InvariantCulture);
         DurableFile.Write(Path.Combine(directory, FileName), JsonSerializer.Serialize(settings, Json));
     }

@@ -4,7 +4,7 @@ namespace Toystore.Server.Resp;
 
 /// <summary>
 /// Moves clients away from a node that cannot write. Most of them look for a master only when they connect, so their connections are
-/// closed, as a Redis Sentinel closes those of a master that it demotes. Clients that have simply chosen this node stay, and can still read.
+/// closed, as a Redis Sentinel closes those of a master that it demotes. Clients that have chosen this node stay, and can still read.
 /// </summary>
 internal sealed class ClientFailover(Connections connections, ServerRole role, SentinelClients sentinelClients, TimeProvider time)
 {
@@ -16,7 +16,6 @@ internal sealed class ClientFailover(Connections connections, ServerRole role, S
 
     private readonly Lock _lock = new(); // guards _isWatching
     private bool _isWatching;
-    private long? _failedAt; // null while the node can write; only the loop touches it
 
     /// <summary>Starts to watch the node's health, until the last connection has ended. To be called for each new connection.</summary>
     public void Watch()
@@ -36,20 +35,39 @@ internal sealed class ClientFailover(Connections connections, ServerRole role, S
 
     private async Task WatchAsync()
     {
+        long? failedAt = null;
         do
         {
             await Task.Delay(Interval, time);
-            _failedAt = role.WriteProblem is null ? null : _failedAt ?? time.GetTimestamp();
-            var isEvicting = _failedAt is { } since && time.GetElapsedTime(since) < EvictionPeriod;
-            var isMaster = role.IsMaster;
-            connections.ForEach(session =>
-            {
-                if (!session.IsClosed && MustReconnect(session, isMaster, isEvicting))
-                {
-                    session.Close();
-                }
-            });
+            failedAt = role.WriteProblem is null ? null : failedAt ?? time.GetTimestamp();
+            Disconnect(role.IsMaster, isEvicting: failedAt is { } since && time.GetElapsedTime(since) < EvictionPeriod);
         } while (KeepWatching());
+    }
+
+    private void Disconnect(bool isMaster, bool isEvicting)
+    {
+        var moved = new HashSet<(string Host, string Name)>();
+        connections.ForEach(session =>
+        {
+            if (!session.IsClosed && MustReconnect(session, isMaster, isEvicting))
+            {
+                moved.Add((session.Host, session.Name));
+                session.Close();
+            }
+        });
+        if (isMaster || moved.Count == 0)
+        {
+            return;
+        }
+
+        // StackExchange.Redis subscribes on a second connection of the same name, which does not ask for the role.
+        connections.ForEach(session =>
+        {
+            if (!session.IsClosed && session.Name.Length > 0 && moved.Contains((session.Host, session.Name)))
+            {
+                session.CloseIfListening();
+            }
+        });
     }
 
     private bool MustReconnect(RespSession session, bool isMaster, bool isEvicting) =>

@@ -183,7 +183,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
             new Reply.Integer(session.Id),
             Reply.Of("mode"),
             Reply.Of(role.Mode),
-            .. role.Mode == "sentinel" ? [] : (Reply[])[Reply.Of("role"), Reply.Of("master")],
+            .. role.Mode == "sentinel" ? [] : (Reply[])[Reply.Of("role"), Reply.Of(role.IsMaster ? "master" : "replica")],
             Reply.Of("modules"),
             Reply.Array.Empty,
         ]);

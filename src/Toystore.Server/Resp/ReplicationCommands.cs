@@ -11,12 +11,15 @@ namespace Toystore.Server.Resp;
 /// <param name="cluster">The cluster.</param>
 /// <param name="self">The id of this node.</param>
 /// <param name="role">The kind of server that this node claims to be.</param>
-internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView cluster, string self, ServerRole role)
+/// <param name="time">The clock.</param>
+internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView cluster, string self, ServerRole role, TimeProvider time)
 {
+    private static readonly TimeSpan WriteTimeMax = TimeSpan.FromSeconds(61); // by then each copy is stored, or has become a hint
+
     public IEnumerable<Command> All =>
         [
-            new("wait", 3, (session, request) => new(Wait(session, request))) { FollowsWrites = true },
-            new("waitaof", 4, (session, request) => new(WaitForDisks(session, request))) { FollowsWrites = true },
+            new("wait", 3, WaitAsync) { FollowsWrites = true },
+            new("waitaof", 4, WaitForDisksAsync) { FollowsWrites = true },
             new("role", 1, RoleAsync),
         ];
 
@@ -45,14 +48,14 @@ internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView clust
             : Reply.Of([Reply.Of("master"), Reply.Zero, Reply.Array.Empty]);
     }
 
-    private Reply Wait(RespSession session, RespRequest request)
+    private async ValueTask<Reply> WaitAsync(RespSession session, RespRequest request)
     {
         request.Integer(1);
         CheckTimeout(request);
-        return ReplicasOf(session);
+        return await ReplicasAsync(session);
     }
 
-    private Reply WaitForDisks(RespSession session, RespRequest request)
+    private async ValueTask<Reply> WaitForDisksAsync(RespSession session, RespRequest request)
     {
         if (request.Integer(1) is not (0 or 1))
         {
@@ -65,15 +68,33 @@ internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView clust
         }
 
         CheckTimeout(request);
-        return node?.Durability == WriteDurability.Fsync ? Reply.Of([Reply.One, ReplicasOf(session)])
+        return node?.Durability == WriteDurability.Fsync ? Reply.Of([Reply.One, await ReplicasAsync(session)])
             : request.Integer(1) == 0 ? Reply.Of([Reply.Zero, Reply.Zero])
             : new Reply.Error("ERR WAITAOF cannot be used when numlocal is set but the node's durability is not fsync.");
     }
 
     // Jobs have the cluster's W, even if the connection has asked for more. As in Redis, a replica that is away does not count.
-    private Reply ReplicasOf(RespSession session)
+    private async Task<Reply> ReplicasAsync(RespSession session)
     {
-        var copies = Math.Min(session.LowestW, node?.Quorums?.Writes ?? 1);
-        return Reply.Of(Math.Min(copies, node?.ReachableMembers ?? 1) - 1);
+        if (node?.Quorums is not { } quorums)
+        {
+            return Reply.Zero;
+        }
+
+        if (session.WeakWrites is { } weak && await HaveArrivedAsync(weak) && session.WeakWrites == weak)
+        {
+            session.WeakWrites = null;
+        }
+
+        int?[] limits = [quorums.Writes, session.W, session.WeakWrites?.Copies, node.ReachableMembers];
+        return Reply.Of(limits.Min()!.Value - 1);
     }
+
+    private async Task<bool> HaveArrivedAsync(WeakWrites writes) =>
+        time.GetElapsedTime(writes.Last) > WriteTimeMax && await cluster.HintsAsync() is { Kept.Count: 0, Unknown.Count: 0 };
 }
+
+/// <summary>Writes that were answered without the cluster's W.</summary>
+/// <param name="Copies">The fewest copies that any of them was known to have.</param>
+/// <param name="Last">The timestamp of the last of them.</param>
+internal sealed record WeakWrites(int Copies, long Last);

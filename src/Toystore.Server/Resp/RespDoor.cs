@@ -96,7 +96,7 @@ internal sealed class RespDoor : ConnectionHandler
                 .. _owners.All,
                 .. new ScriptCommands(_owners, node?.Scripts ?? new ScriptSources(), () => node?.SharedScripts).All,
                 .. keyspace.All,
-                .. new ReplicationCommands(node, cluster, options.Self, role).All,
+                .. new ReplicationCommands(node, cluster, options.Self, role, time).All,
                 _connections.Monitors.CommandFor(listeners),
                 .. new ToyCommands(store, () => _commands!).All,
                 .. new ClusterCommands(cluster, options.Self, role, keyspace, gone).All,

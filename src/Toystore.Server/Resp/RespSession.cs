@@ -96,8 +96,8 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// <summary>The role that <c>INFO replication</c> last reported to this client. Any thread may read it.</summary>
     public ReportedRole ReportedRole { get; set; }
 
-    /// <summary>The lowest W that <c>TOY.CONSISTENCY</c> has allowed for any write of this connection.</summary>
-    public int LowestW { get; private set; } = int.MaxValue;
+    /// <summary>The connection's writes that may have fewer copies than the cluster's W; null if there are none.</summary>
+    public WeakWrites? WeakWrites { get; set; }
 
     /// <summary>The address of this node that the client connected to.</summary>
     public string LocalAddress { get; init; } = "?:0";
@@ -233,8 +233,14 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// <summary>Adds to <see cref="Deletes"/>, on any thread.</summary>
     public void CountDeletes(int keys) => Interlocked.Add(ref _deletes, keys);
 
-    /// <summary>Notes that writes may be acknowledged with this many copies; null stands for the cluster's W.</summary>
-    public void NoteW(int? copies) => LowestW = Math.Min(LowestW, copies ?? int.MaxValue);
+    /// <summary>Notes that writes up to the last request may have only this many copies; null stands for the cluster's W.</summary>
+    public void NoteCopies(int? copies)
+    {
+        if (copies is { } count)
+        {
+            WeakWrites = new WeakWrites(Math.Min(count, WeakWrites?.Copies ?? count), LastRequest);
+        }
+    }
 
     /// <summary>Undoes any <c>AUTH</c>. To be called when the connection has ended.</summary>
     public void LogOut() => Caller = FirstCaller;
@@ -243,6 +249,7 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     public void Reset()
     {
         Subscriptions?.Dispose();
+        NoteCopies(W);
         (Version, Name, R, W, Silence, Transaction, Caller) = (2, "", null, null, Silence.None, null, FirstCaller);
         (Database, IsMonitor) = (0, false);
         Watched.Clear();

@@ -167,14 +167,14 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
         return new([Reply.Of("name"), Reply.Of(named), .. text.Split(' ').Select(Reply.Of)]);
     }
 
-    // Each of these replies makes a client try its next Sentinel.
+    // Each of these replies makes a client try its next Sentinel. A null would end the search of Predis and Redisson.
     private static Reply Refuse(string verb, string reason) =>
         verb switch
         {
             "MASTERS" => Reply.Array.Empty,
-            "GET-MASTER-ADDR-BY-NAME" => Reply.NullArray.Instance,
+            "MASTER" => new Reply.Error($"ERR No such master with that name. {reason}"),
             "CKQUORUM" => new Reply.Error($"NOQUORUM {reason}"),
-            _ => new Reply.Error($"ERR No such master with that name. {reason}"),
+            _ => new Reply.Error($"IDONTKNOW {reason}"),
         };
 
     private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)

@@ -29,13 +29,13 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         }
 
         await RefreshAsync();
-        var (hasQuorum, avoided, sentinels) = _findings!;
-        if (!hasQuorum)
+        var findings = _findings!;
+        if (!findings.HasQuorum)
         {
             return new SentinelView.NoMaster("Too few members answer this node. Ask another Sentinel.");
         }
 
-        var nodes = RedisNodes.For(session, await cluster.RingAsync(), avoided);
+        var nodes = RedisNodes.For(session, await cluster.RingAsync(), findings.Avoided);
         if (nodes.Count == 0)
         {
             return new SentinelView.NoMaster("No member that accepts Redis clients is up.");
@@ -43,8 +43,10 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
 
         // A client that asks each server for its role, as StackExchange.Redis does, would take every replica for another master.
         var replicas =
-            session.ReportedRole == ReportedRole.None ? nodes.Skip(1).Where(each => !each.IsSuspect && !avoided.Contains(each.Id)) : [];
-        return new SentinelView.Servers(nodes[0], [.. replicas], sentinels);
+            session.ReportedRole == ReportedRole.None
+                ? nodes.Skip(1).Where(each => !each.IsSuspect && findings.Replicas.Contains(each.Id))
+                : [];
+        return new SentinelView.Servers(nodes[0], [.. replicas], findings.Sentinels);
     }
 
     /// <summary>
@@ -52,10 +54,16 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     /// </summary>
     public async Task<SentinelView> ConfirmedViewAsync(RespSession session)
     {
-        var asked = time.GetTimestamp();
-        await SurveySince(asked); // may be one that began earlier
-        await SurveySince(asked);
-        return await ViewAsync(session);
+        if (_findings is not { IsMinority: true })
+        {
+            var asked = time.GetTimestamp();
+            await SurveySince(asked); // may be one that began earlier
+            await SurveySince(asked);
+        }
+
+        return _findings!.IsMinority
+            ? new SentinelView.NoMaster("The master may still be working with the majority.")
+            : await ViewAsync(session);
     }
 
     /// <summary>Tells members that a client is about to connect to them, and which master it was given.</summary>
@@ -99,11 +107,17 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         await Task.Yield(); // leaves the lock
         var status = await cluster.StatusAsync();
         var members = status.Members;
-        var mode = MemberSettings.MostCommon(members, ModeSetting);
+        var mode = MemberSettings.OfOldest(members, ModeSetting);
+        var answers = members.Count(static member => member.Reachable);
+        var byAvoided = members.ToLookup(member => IsAvoided(member.Node, mode));
+
+        // An earlier release, which reports no settings, would not confirm the role of a replica.
         _findings = new Findings(
-            members.Count(static member => member.Reachable) >= status.W,
-            [.. members.Where(member => IsAvoided(member.Node, mode)).Select(static member => member.Id)],
-            [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
+            HasQuorum: answers >= status.W,
+            IsMinority: 2 * answers < members.Count,
+            Avoided: [.. byAvoided[true].Select(static member => member.Id)],
+            Replicas: [.. byAvoided[false].Where(static member => member.Node!.Settings is not null).Select(static member => member.Id)],
+            Sentinels: [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
         );
     }
 
@@ -111,10 +125,10 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         member is null or { IsDraining: true } or { CannotWrite: true }
         || (member.Settings?.GetValueOrDefault(ModeSetting) ?? usualMode) != usualMode;
 
-    // A member that does not answer keeps its last known address.
+    // A member that does not answer, or is still starting, keeps its last known address.
     private RedisNode? SentinelOf(MemberStatus member)
     {
-        if (member.Node is null)
+        if (member.Node is null or { CannotWrite: true, Sentinel: null })
         {
             return _findings?.Sentinels.Find(known => known.Id == member.Id) is { } last ? last with { IsSuspect = true } : null;
         }
@@ -122,7 +136,13 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         return Endpoint.TryParse(member.Node.Sentinel, out var at) ? new RedisNode(member.Id, at.Host, at.Port) : null;
     }
 
-    private sealed record Findings(bool HasQuorum, HashSet<string> Avoided, List<RedisNode> Sentinels);
+    private sealed record Findings(
+        bool HasQuorum,
+        bool IsMinority,
+        HashSet<string> Avoided,
+        HashSet<string> Replicas,
+        List<RedisNode> Sentinels
+    );
 }
 
 /// <summary>The servers that a Sentinel shows to one client.</summary>

@@ -97,8 +97,8 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
 
         if (request.Count == 3)
         {
+            session.NoteCopies(session.W);
             (session.R, session.W) = (r, w);
-            session.NoteW(w);
             return Reply.Ok;
         }
 
@@ -121,7 +121,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         }
 
         command = command.Store?.NeedsLeader?.Invoke(inner) == true ? command.Queued! : command;
-        session.NoteW(command.Writes ? w : null);
+        session.NoteCopies(command.Writes ? w : null);
         var before = (session.R, session.W);
         (session.R, session.W) = (r, w);
         try

@@ -17,6 +17,7 @@ internal sealed class Retries(Outage outage)
         .. OfBusyMachine,
         nameof(RedisConnectionException),
         "Connection is being disposed", // calls that wait for a master which a Sentinel has replaced
+        "cannot be issued to a replica", // calls that were queued for a node that has started, and cannot write yet
         $"{nameof(RedisServerException)}: UNKNOWN ",
         $"{nameof(RedisServerException)}: TRYAGAIN ",
         $"{nameof(RedisServerException)}: CLUSTERDOWN ",

@@ -42,7 +42,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.StartsWith("+OK 3 usable", await sentinel.AskAsync("SENTINEL CKQUORUM mymaster"), StringComparison.Ordinal);
         await StopAllButAsync(0);
 
-        Assert.Equal("[]", await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"));
+        Assert.StartsWith("-IDONTKNOW", await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"), StringComparison.Ordinal);
         Assert.Equal("[]", await sentinel.AskAsync("SENTINEL MASTERS"));
         Assert.StartsWith(
             "-NOQUORUM This node reaches 1 of 3",
@@ -64,11 +64,16 @@ public sealed class FailoverTests : IAsyncLifetime
         await using var referred = redis.Connect(host);
         await using var asking = redis.Connect();
         await using var direct = redis.Connect();
+        await using var listener = redis.Connect();
+        await asking.AskAsync("CLIENT SETNAME shop");
+        await listener.AskAsync("CLIENT SETNAME shop");
+        await listener.AskAsync("SUBSCRIBE news");
         Assert.Contains("role:master", await asking.AskAsync("INFO replication"), StringComparison.Ordinal);
         await StopAllButAsync(master);
 
         Assert.Equal("", await referred.ReplyAsync());
         Assert.Equal("", await asking.ReplyAsync());
+        Assert.Equal("", await listener.ReplyAsync());
         Assert.Equal("+PONG", await direct.AskAsync("PING"));
 
         Assert.Contains("role:slave", await direct.AskAsync("INFO replication"), StringComparison.Ordinal);

@@ -12,6 +12,9 @@ internal sealed class RingOfMembers : IClusterView
     /// <summary>The member that drains; null for none.</summary>
     public string? Draining { get; set; }
 
+    /// <summary>The write quorum; null for a majority.</summary>
+    public int? W { get; set; }
+
     public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) => new(Ring);
 
     // Those that are up have something to say of themselves.
@@ -26,7 +29,7 @@ internal sealed class RingOfMembers : IClusterView
                 3,
                 Ring.Members.Count,
                 (Ring.Members.Count / 2) + 1,
-                (Ring.Members.Count / 2) + 1,
+                W ?? (Ring.Members.Count / 2) + 1,
                 [
                     .. Ring.Members.Select(member => new MemberStatus(
                         member.Id,

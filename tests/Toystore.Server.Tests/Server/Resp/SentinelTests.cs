@@ -9,9 +9,9 @@ public sealed class SentinelTests
     [Fact]
     public async Task The_master_is_a_node_that_is_up_under_any_name()
     {
-        await using var client = _server.Connect();
         SetUp(7101, 7102);
         _server.Cluster.Draining = "n1";
+        await using var client = _server.Connect();
         Assert.Equal("[127.0.0.1 7102]", await client.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME shop"));
         Assert.Equal("[sentinel [mymaster shop]]", await client.AskAsync("ROLE"));
         Assert.Contains("name shop ip 127.0.0.1 port 7102", await client.AskAsync("SENTINEL MASTERS"), StringComparison.Ordinal);
@@ -46,9 +46,12 @@ public sealed class SentinelTests
         Assert.Matches($@"^\[message \+switch-master mymaster 127.0.0.1 {before} 127.0.0.1 (?!{before})710.]$", await message);
     }
 
-    [Fact]
-    public async Task A_Sentinel_that_loses_its_peers_announces_no_switch_to_itself()
+    [Theory]
+    [InlineData(2, "-NOQUORUM")]
+    [InlineData(1, "+OK")] // it can write, and names a master to those that ask
+    public async Task A_Sentinel_in_a_minority_announces_no_switch(int writeQuorum, string verdict)
     {
+        _server.Cluster.W = writeQuorum;
         _server.Cluster.Draining = "n1"; // so that another node is the master
         await using var client = _server.Connect();
         await client.AskAsync("HELLO 3");
@@ -57,12 +60,12 @@ public sealed class SentinelTests
         SetUp(7101);
 
         // An announcement would be read in place of a reply.
-        for (var refusals = 0; refusals < 10; )
+        for (var verdicts = 0; verdicts < 100; )
         {
             var reply = client.AskAsync("SENTINEL CKQUORUM mymaster");
             _server.Time.Advance(TimeSpan.FromMilliseconds(250));
             Assert.Matches(@"^(\+OK|-NOQUORUM)", await reply);
-            refusals += (await reply)[0] == '-' ? 1 : 0;
+            verdicts += (await reply).StartsWith(verdict, StringComparison.Ordinal) ? 1 : 0;
         }
     }
 
