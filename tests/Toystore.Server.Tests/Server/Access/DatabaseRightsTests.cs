@@ -97,6 +97,8 @@ public sealed class DatabaseRightsTests : IAsyncLifetime
 
     [Theory]
     [InlineData("PSUBSCRIBE __keyevent@*", "__keyevent@0__:set shown]")]
+    [InlineData("HELLO 3; CLIENT TRACKING ON BCAST PREFIX hidden PREFIX shown", "[invalidate [shown]]")]
+    [InlineData("HELLO 3; CLIENT TRACKING ON; MGET hidden shown", "[invalidate [shown]]")]
     public async Task A_listener_hears_nothing_of_other_databases(string requests, string end)
     {
         await using var client = await ConnectAsync("db=0");
