@@ -5,10 +5,10 @@ using Toystore.Commands;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The command <c>CONFIG</c>, with the settings of Redis that clients ask for. Only the keyspace notifications can be changed. Any other
-/// setting accepts the value that it has, because programs set what they rely on when they start.
+/// The command <c>CONFIG</c>, with the settings of Redis that clients ask for. Those of notifications and tracking can be changed. Any
+/// other setting accepts the value that it has, because programs set what they rely on when they start.
 /// </summary>
-internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notifications notifications)
+internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notifications notifications, Tracker tracker)
 {
     private const string Fixed = "A node's settings are fixed at its start: toystore serve --help";
 
@@ -21,7 +21,7 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
             [
                 ("GET <pattern> [...]", "Return settings that clients ask for."),
                 ("RESETSTAT", "Reset the statistics of INFO."),
-                ("SET <name> <value> [...]", "Change notify-keyspace-events at this node. Other settings accept their present values."),
+                ("SET <name> <value> [...]", "Change notify-keyspace-events or tracking-table-max-keys at this node."),
             ],
         };
 
@@ -39,6 +39,7 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
             ("slowlog-log-slower-than", "10000"),
             ("slowlog-max-len", "128"),
             ("timeout", "0"),
+            (Tracker.Setting, tracker.NamesMax.ToString(CultureInfo.InvariantCulture)),
         ];
 
     private async ValueTask<Reply> RunAsync(RespRequest request) =>
@@ -91,13 +92,32 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
 
             var isPresent =
                 AreSame(value, present) || (name == "maxmemory" && Array.Exists(MemoryUnits, unit => AreSame(value, $"0{unit}")));
-            if (!isPresent && name != Notifications.Setting)
+            if (!isPresent && name is not (Notifications.Setting or Tracker.Setting))
             {
                 return Failed(asked, $"can't set immutable config, which is '{present}'. {Fixed}");
             }
         }
 
-        return wanted.TryGetValue(Notifications.Setting, out var flags) ? await notifications.SetAsync(flags) : Reply.Ok;
+        var namesMax = 0L;
+        if (
+            wanted.TryGetValue(Tracker.Setting, out var digits)
+            && !long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out namesMax)
+        )
+        {
+            return Failed(Tracker.Setting, "argument couldn't be parsed into an integer");
+        }
+
+        if (wanted.TryGetValue(Notifications.Setting, out var flags) && await notifications.SetAsync(flags) is Reply.Error problem)
+        {
+            return problem;
+        }
+
+        if (digits is not null)
+        {
+            tracker.NamesMax = namesMax;
+        }
+
+        return Reply.Ok;
     }
 
     private Reply ResetStatistics()

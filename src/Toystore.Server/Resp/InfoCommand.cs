@@ -35,6 +35,9 @@ internal sealed class InfoCommand(
     /// <summary>The Sentinel that this port belongs to; null for a port that serves keys.</summary>
     public SentinelCommands? Sentinel { get; init; }
 
+    /// <summary>The tracker whose figures are shown.</summary>
+    public Tracker Tracker => connections.Tracker;
+
     private NodeCounts OfNode => node?.Counters is { } counters ? new(counters.Hits, counters.Misses, counters.Expired) : default;
 
     /// <summary>Begins all counts anew, for <c>CONFIG RESETSTAT</c>.</summary>
@@ -186,6 +189,7 @@ internal sealed class InfoCommand(
     private string[] Stats()
     {
         var (stats, now) = (connections.Stats, OfNode);
+        var tracked = connections.Tracker.Totals();
         return
         [
             Line("total_connections_received", connections.Begun),
@@ -200,6 +204,9 @@ internal sealed class InfoCommand(
             Line("pubsub_channels", messages.CountOf(ChannelKind.Channel)),
             Line("pubsub_patterns", messages.CountOf(ChannelKind.Pattern)),
             Line("pubsubshard_channels", messages.CountOf(ChannelKind.Shard)),
+            Line("tracking_total_keys", tracked.Names),
+            Line("tracking_total_items", tracked.Items),
+            Line("tracking_total_prefixes", tracked.Prefixes),
             Line("total_error_replies", stats[DoorCount.Errors]),
         ];
     }

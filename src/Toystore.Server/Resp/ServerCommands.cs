@@ -31,7 +31,7 @@ internal sealed class ServerCommands(
                     ("LIST [FILTERBY (ACLCAT <category>|PATTERN <pattern>|MODULE <name>)]", "Return the names of commands."),
                 ],
             },
-            new ConfigCommand(info, role, notifications).Command,
+            new ConfigCommand(info, role, notifications, info.Tracker).Command,
             new("object", -2, ObjectAsync)
             {
                 KeyFirst = 2,

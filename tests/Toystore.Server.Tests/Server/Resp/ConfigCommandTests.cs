@@ -16,6 +16,8 @@ public sealed class ConfigCommandTests : SingleNodeTests
 
     [Theory]
     [InlineData("timeout 0", "gE")]
+    [InlineData("tracking-table-max-keys 5", "gE")]
+    [InlineData("tracking-table-max-keys x", "AKE")]
     [InlineData("timeout 5", "AKE")]
     public async Task Several_settings_change_together_or_not_at_all(string other, string flags)
     {
