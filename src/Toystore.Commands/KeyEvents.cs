@@ -13,7 +13,7 @@ internal static class KeyEvents
         $ setbit bitfield, pfadd pfmerge
         l lpush lpushx, rpush rpushx, lpop blpop, rpop brpop, linsert, lset, lrem, ltrim, sortstore sort
         s sadd, srem, spop, sinterstore, sunionstore, sdiffstore
-        h hset hmset hsetnx hsetex, hdel hgetdel, hincrby, hincrbyfloat, hexpire, hpersist
+        h hset hmset hsetnx hsetex, hdel hgetdel, hincrby, hincrbyfloat, hexpire, hpersist, hexpired
         z zadd geoadd, zincr zincrby, zrem, zremrangebyscore, zremrangebyrank, zremrangebylex, zpopmin bzpopmin, zpopmax bzpopmax
         z zinterstore, zunionstore, zdiffstore, zrangestore, geosearchstore, georadiusstore georadius georadiusbymember
         t xadd, xdel xdelex xackdel, xtrim, xsetid, xgroup-create, xgroup-setid, xgroup-destroy, xgroup-createconsumer, xgroup-delconsumer
@@ -55,6 +55,30 @@ internal static class KeyEvents
             Add(isGone ? (hasMoved || name is null ? null : "del") : SecondOf(command.Name, name, request, key, group));
 
             void Add(string? each) => events.AddRange(each is null ? [] : [new Change.Event(key.Key, each)]);
+        }
+
+        return events;
+    }
+
+    /// <summary>
+    /// Returns the events for the expired fields that a round removes, overwrites, or deletes with their hash. They come before the events
+    /// of its commands.
+    /// </summary>
+    public static List<Change.Event> OfExpiredFields(Keyspace keys)
+    {
+        var (events, now) = (new List<Change.Event>(), UnixTime.From(keys.Now));
+        var written = keys.Journal.OfType<Change.OfElement>().Where(change => change.Before?.ExpiresAt <= now);
+        var replaced = keys.Keys.Where(static key => key.Found.Collection is { ExpiredCount: > 0 } hash && hash != key.Content.Collection);
+        foreach (var key in written.Select(static change => change.Key).Union(replaced))
+        {
+            events.Add(new Change.Event(key.Key, "hexpired"));
+
+            // A command that empties the hash has its own del.
+            var deleted = new Change.Event(key.Key, "del");
+            if (key.Content.Collection is { Count: 0, ExpiredCount: 0 } && !keys.Journal.Contains(deleted))
+            {
+                events.Add(deleted);
+            }
         }
 
         return events;

@@ -52,7 +52,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
         var others = new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time);
         (Publisher, Scripts) = (new Publisher(seams.Listeners, others.Ask), new SharedScripts(seams.Scripts, others.Ask));
-        Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe);
+        Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
         Feed = new Feed(_requests.Coordination, _requests.Coordinator.Reader, Streams);
         _jobs = new JobParts(_basis, _copies, _requests, Publisher, Streams, () => Introductions is { IsDecided: true, MayServe: true });
         _operators = new OperatorParts(_basis, _copies, _healing, _jobs, Membership, Peers);

@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 
 namespace Toystore.Node.Collections;
 
@@ -16,7 +17,7 @@ namespace Toystore.Node.Collections;
 internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 {
     private const byte Format = 1;
-    private const byte FormatWithEnd = 2; // from ClusterLevel.OfRedis8 on
+    private const byte FormatWithEnd = ExpiringFields.HeadFormat;
 
     /// <summary>The sum of the stamps of all elements; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }

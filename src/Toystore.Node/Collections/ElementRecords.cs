@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 
 namespace Toystore.Node.Collections;
 
@@ -22,7 +23,6 @@ internal readonly struct ElementRecords(Key collection)
     private const int HeaderBytes = 2 * sizeof(ulong);
     private const byte Named = 0;
     private const byte Hashed = 1;
-    private const string Expiring = "x";
 
     /// <summary>The bytes with which the keys of all these records begin.</summary>
     public byte[] Prefix { get; } = ElementKeys.PrefixOf(collection);
@@ -53,7 +53,7 @@ internal readonly struct ElementRecords(Key collection)
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(end), moment.Milliseconds);
         }
 
-        return new Value(bytes, element.ExpiresAt is null ? null : Expiring);
+        return new Value(bytes, element.ExpiresAt is null ? null : ExpiringFields.ContentType);
     }
 
     /// <summary>Returns the key of an element's record.</summary>
@@ -99,10 +99,10 @@ internal readonly struct ElementRecords(Key collection)
             value = value[(sizeof(int) + name.Length)..];
         }
 
-        var expires = last.ContentType == Expiring;
-        return new Element(name, expires ? value[..^sizeof(long)] : value)
+        var expiresAt = ExpiringFields.ExpiryOf(last);
+        return new Element(name, expiresAt is null ? value : value[..^sizeof(long)])
         {
-            ExpiresAt = expires ? new UnixTime(BinaryPrimitives.ReadInt64LittleEndian(value[^sizeof(long)..])) : null,
+            ExpiresAt = expiresAt,
             Stamp = stamp,
             Dot = last.Dot,
             EarlierDots = earlier,

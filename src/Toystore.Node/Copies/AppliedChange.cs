@@ -25,6 +25,15 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>The moment until which the record shows a value now.</summary>
     public UnixTime Shows { get; init; }
 
+    /// <summary>
+    /// The record before the change, without values, if its last write had expired when the new one was made; otherwise null. Set only
+    /// while <see cref="Replica.IsWatched"/>.
+    /// </summary>
+    public Container? Expired { get; init; }
+
+    /// <summary>The expiry of the hash field that the record holds now; <c>default</c> if there is none.</summary>
+    public UnixTime FieldExpiresAt { get; init; }
+
     /// <summary>True if the record was written as a part of a set, as those of a round are.</summary>
     public bool IsOfSet { get; init; }
 
@@ -42,6 +51,7 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
         {
             HadHead = before.Has(ValueKind.Collection),
             HasHead = after.Has(ValueKind.Collection),
+            FieldExpiresAt = ExpiringFields.ExpiryOf(after) ?? default,
             HasSiblings = after.Siblings.Length > 1,
         };
     }

@@ -47,6 +47,7 @@ internal sealed partial class Replica
         private int _earlier;
         private PlainContainer _copy;
         private TreeChange _tree;
+        private Dot _replaced; // the dot of that copy before the write
 
         /// <summary>The durability of all writes.</summary>
         public Durability Durability => durability;
@@ -266,6 +267,7 @@ internal sealed partial class Replica
             if (isPlain)
             {
                 var hash = StoreOrder.HashOf(place.Key);
+                _replaced = _copy.Dot;
                 _tree = new TreeChange(place.Slot, hash, VersionsHash.Of(hash, _copy), default)
                 {
                     Showed = TreeChange.UntilOf(_copy),
@@ -305,6 +307,7 @@ internal sealed partial class Replica
                             {
                                 Showed = tree.Showed,
                                 Shows = tree.Shows,
+                                Expired = replica.ReportsExpired(tree, _copy.Dot) ? ReplacedCopy() : null,
                             },
                     },
                     FollowsWrite = followsWrite,
@@ -312,6 +315,8 @@ internal sealed partial class Replica
             );
             return true;
         }
+
+        private Container ReplacedCopy() => Container.Empty.Put(new Sibling(_replaced, default, expiresAt: _tree.Showed), default);
 
         private int PartFor(int number)
         {

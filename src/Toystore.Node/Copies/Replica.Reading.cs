@@ -196,6 +196,13 @@ internal sealed partial class Replica
         }
 
         var isWhole = RecordFormat.TryDecodeWithoutValues(place, record[..length], out var container, out var flags);
+
+        // The value of a head tells watchers whether the key expires, or its last field.
+        if (IsWatched && container.Siblings is [{ Kind: ValueKind.Collection, ExpiresAt: not null }])
+        {
+            isWhole = RecordFormat.TryDecode(place, record[..length].ToArray(), out container, out flags);
+        }
+
         held = Under(floor, container, flags);
         return isWhole;
     }

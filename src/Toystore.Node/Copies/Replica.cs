@@ -48,6 +48,13 @@ internal sealed partial class Replica(
     /// </summary>
     public event Action<Key, HybridTime>? Purging;
 
+    /// <summary>True while any node has watchers, who have to learn of the expired copies that writes replace.</summary>
+    public bool IsWatched
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The slots that this node knows; null if it knows all.</summary>
     public KnownSlots? Known { get; init; }
 
@@ -198,6 +205,7 @@ internal sealed partial class Replica(
                 {
                     Showed = tree.Showed,
                     Shows = tree.Shows,
+                    Expired = ReportsExpired(tree, next.Container.LastWrite?.Dot ?? default) ? held.Container.ForWatches() : null,
                 },
         };
 
@@ -263,6 +271,8 @@ internal sealed partial class Replica(
             keys.Flush();
         }
     }
+
+    private bool ReportsExpired(in TreeChange tree, Dot write) => IsWatched && tree.Showed != default && tree.Showed <= write.Time.Physical;
 
     private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
 

@@ -58,6 +58,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             }
         }
 
+        Events = keys.NotesEvents ? KeyEvents.OfExpiredFields(keys) : null;
         for (var index = 0; index < keys.Journal.Count; index++)
         {
             switch (keys.Journal[index])

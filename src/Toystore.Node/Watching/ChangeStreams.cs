@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
@@ -16,7 +17,9 @@ namespace Toystore.Node.Watching;
 /// <param name="parts">The parts of the node.</param>
 /// <param name="floors">The floors of its slots.</param>
 /// <param name="mayServe">Returns false while the node may know less than it once did.</param>
-internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, Func<bool> mayServe) : IBackgroundJob
+/// <param name="commands">Returns the runner of commands, which removes expired fields.</param>
+internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, Func<bool> mayServe, Func<ICommandRunner> commands)
+    : IBackgroundJob
 {
     /// <summary>The longest time for which a poll waits, and the time between two reports.</summary>
     public static readonly TimeSpan PollTime = TimeSpan.FromSeconds(1);
@@ -46,10 +49,22 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
     }
 
+    /// <summary>False while a stream that is being polled is far behind. Many expiries at once would otherwise break it.</summary>
+    public bool HaveRoom
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return !_streams.Values.Any(stream => stream.IsCrowded && parts.Time.GetElapsedTime(stream.PolledAt) < 2 * PollTime);
+            }
+        }
+    }
+
     /// <summary>The reader of this node's copies.</summary>
     public LocalChanges Local { get; } = new(parts, floors);
 
-    private Expiries Expiries => LazyInitializer.EnsureInitialized(ref field, () => new Expiries(parts, Local, IsWatched));
+    private Expiries Expiries => LazyInitializer.EnsureInitialized(ref field, () => new Expiries(parts, Local, this, commands));
 
     /// <inheritdoc/>
     public void Start() => _loop = WorkAsync();
@@ -83,6 +98,44 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
     }
 
+    /// <summary>Passes on the notice of an expired copy.</summary>
+    public void AddExpired(Notice notice)
+    {
+        lock (_lock)
+        {
+            foreach (var stream in _streams.Values.Where(stream => stream.Watches(notice.Key.Span)))
+            {
+                stream.Add(notice.Key, notice.Container);
+            }
+        }
+    }
+
+    /// <summary>True if any stream watches a key, or every key with this prefix.</summary>
+    public bool Watches(ReadOnlySpan<byte> key)
+    {
+        lock (_lock)
+        {
+            foreach (var stream in _streams.Values)
+            {
+                if (stream.Watches(key))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>Returns the watched prefixes, without those that another one includes.</summary>
+    public List<ReadOnlyMemory<byte>> Prefixes()
+    {
+        lock (_lock)
+        {
+            return Outermost(_streams.Values.SelectMany(static stream => stream.Prefixes));
+        }
+    }
+
     /// <summary>Answers another node.</summary>
     public async ValueTask<PeerReply> AnswerAsync(NodeId from, PeerRequest.Watch asked) =>
         WatchCodec.ReadRequest(asked.Message) is { } request
@@ -96,9 +149,32 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             _ when !mayServe() => new WatchReply.Broken(),
             WatchRequest.Poll poll => await PollAsync(from, poll),
             WatchRequest.Wake wake => Wake(from, wake),
-            WatchRequest.Scan scan => await Local.AnswerAsync(scan),
+            WatchRequest.Scan scan => StreamOf(from) is { } stream ? await Local.AnswerAsync(scan, stream) : new WatchReply.Broken(),
             _ => throw new InvalidOperationException($"an unknown request: {request}"),
         };
+
+    private List<ReadOnlyMemory<byte>> Outermost(IEnumerable<ReadOnlyMemory<byte>> prefixes)
+    {
+        var (outermost, table) = (new List<ReadOnlyMemory<byte>>(), new PrefixTable<ChangeStreams>());
+        foreach (var prefix in prefixes.OrderBy(static prefix => prefix.Length))
+        {
+            if (!table.Find(prefix.Span))
+            {
+                table.Add(prefix, this);
+                outermost.Add(prefix);
+            }
+        }
+
+        return outermost;
+    }
+
+    private OwnerStream? StreamOf(NodeId from)
+    {
+        lock (_lock)
+        {
+            return _streams.GetValueOrDefault(from);
+        }
+    }
 
     private async ValueTask<WatchReply> PollAsync(NodeId from, WatchRequest.Poll poll)
     {
@@ -112,7 +188,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         // The floors are read before the keys are taken, so that they travel behind every notice that they stand for (rule 4).
         var reports = poll.Interests is not null || parts.Time.GetElapsedTime(stream.ReportedAt) >= PollTime;
         var report = reports ? new OwnerReport(Local.Known(), floors.All) : null;
-        List<(Key Key, NoticeKind Kind)> keys;
+        List<(Key Key, Container? Expired)> keys;
         List<KeyEvent> events;
         lock (_lock)
         {
@@ -132,11 +208,9 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
 
         var notices = new List<Notice>(keys.Count);
-        foreach (var (key, kind) in keys)
+        foreach (var (key, expired) in keys)
         {
-            var notice = await Local.ReadAsync(key);
-            Expiries.Note(key, notice.Container);
-            notices.Add(notice.Kind == NoticeKind.Changed ? notice with { Kind = kind } : notice);
+            notices.Add(expired is null ? await Local.ReadAsync(key) : new Notice(key, expired, NoticeKind.Expired));
         }
 
         return new WatchReply.Polled(notices, events, report);
@@ -147,15 +221,19 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
     {
         lock (_lock)
         {
+            // This comes before a broken stream is replaced, because the timers of its prefixes are still set.
+            var unwatched = poll.Interests?.Prefixes.Where(prefix => !Watches(prefix.Span)).ToList();
             if (poll.Number == 0 && !_stopping.IsCancellationRequested && _streams.GetValueOrDefault(from)?.Id != poll.Stream)
             {
-                Close(from);
-                _streams[from] = new OwnerStream(poll.Stream);
-                if (_streams.Count == 1)
+                if (_streams.Count == 0)
                 {
+                    parts.Replica.IsWatched = true;
                     parts.Replica.Applied += Take;
                     _opened.Set();
                 }
+
+                _streams.GetValueOrDefault(from)?.Break();
+                _streams[from] = new OwnerStream(poll.Stream);
             }
 
             if (!_streams.TryGetValue(from, out var stream) || stream.Id != poll.Stream || stream.Number != poll.Number)
@@ -168,7 +246,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             {
                 stream.Follow(interests);
                 stream.Wake();
-                Expiries.Reload();
+                Outermost(unwatched!).ForEach(Expiries.Schedule);
                 _areEventsWanted = _streams.Values.Any(static each => each.WantsEvents);
             }
 
@@ -203,6 +281,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             if (_streams.Count == 0)
             {
                 parts.Replica.Applied -= Take;
+                parts.Replica.IsWatched = false;
+                Expiries.Clear();
             }
         }
     }
@@ -210,9 +290,24 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
     // Every write of a collection writes its head, so its elements need no notices.
     private void Take(in AppliedChange change)
     {
-        if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged || ElementKeys.Has(change.Key.Span))
+        if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged)
         {
             return;
+        }
+
+        if (ElementKeys.Has(change.Key.Span))
+        {
+            if (change.FieldExpiresAt != default && ElementKeys.TryGetCollection(change.Key, out var hash) && Watches(hash.Span))
+            {
+                Expiries.Note(change);
+            }
+
+            return;
+        }
+
+        if (Expiries.OvertakenBy(change) is { } expired)
+        {
+            AddExpired(expired);
         }
 
         var isPlain = change is { Origin: ChangeOrigin.Minted, IsOfSet: false, Kind: ValueKind.Bytes or ValueKind.Tombstone };
@@ -221,16 +316,21 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         {
             foreach (var stream in _streams.Values)
             {
-                if (stream.Wants(change.Key))
+                if (stream.Watches(change.Key.Span))
                 {
                     copy ??= Key.From(change.Key.Span.ToArray());
-                    stream.Add(copy.Value, NoticeKind.Changed);
+                    stream.Add(copy.Value);
                     if (isPlain && stream.WantsEvents)
                     {
                         AddEvents(stream, copy.Value, change);
                     }
                 }
             }
+        }
+
+        if (copy is not null)
+        {
+            Expiries.Note(change);
         }
     }
 
@@ -248,46 +348,44 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
     }
 
-    private bool IsWatched(Key key)
-    {
-        lock (_lock)
-        {
-            return !ElementKeys.Has(key.Span) && _streams.Values.Any(stream => stream.Wants(key));
-        }
-    }
-
     private async Task WorkAsync()
     {
         await Local.FollowPurgesAsync();
+        while (!_stopping.IsCancellationRequested)
+        {
+            await _opened.WaitAsync();
+            await RunTimersAsync();
+        }
+    }
+
+    // Loads and removals can take long, so they run beside the timer of the keys.
+    private async Task RunTimersAsync()
+    {
+        var (loading, removing) = (Task.CompletedTask, Task.CompletedTask);
         try
         {
-            while (!_stopping.IsCancellationRequested)
+            while (Count > 0)
             {
-                await _opened.WaitAsync();
-                Expiries.Clear();
-                while (Count > 0)
-                {
-                    await Task.Delay(Tick, parts.Time, _stopping.Token);
-                    var expired = await Expiries.TakeDueAsync(_stopping.Token);
-                    lock (_lock)
-                    {
-                        foreach (var (from, stream) in _streams.ToList())
-                        {
-                            expired.FindAll(stream.Wants).ForEach(key => stream.Add(key, NoticeKind.Expired));
-                            if (parts.Time.GetElapsedTime(stream.PolledAt) > SilenceMax)
-                            {
-                                Close(from);
-                            }
-                        }
-                    }
-                }
-
-                Expiries.Clear();
+                await Task.Delay(Tick, parts.Time, _stopping.Token);
+                loading = loading.IsCompletedSuccessfully ? Expiries.LoadAsync() : loading;
+                removing = removing.IsCompletedSuccessfully ? Expiries.RemoveExpiredFieldsAsync() : removing;
+                await Expiries.FindExpiredKeysAsync();
+                CloseSilentStreams();
             }
         }
         catch (OperationCanceledException)
         {
             // The node stops.
+        }
+
+        await Task.WhenAll(loading, removing);
+    }
+
+    private void CloseSilentStreams()
+    {
+        lock (_lock)
+        {
+            _streams.Keys.Where(from => parts.Time.GetElapsedTime(_streams[from].PolledAt) > SilenceMax).ToList().ForEach(Close);
         }
     }
 }

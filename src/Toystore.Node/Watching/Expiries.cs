@@ -1,150 +1,151 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Healing;
-using Toystore.Core.Placement;
-using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// The next expiries of the watched keys that this node has copies of. Nothing is written when a key expires, so a timer has to find it.
-/// The keys come from notices, and from a scan of the slots that have keys with an expiry.
+/// An owner's timers for the watched keys and their hash fields (docs/protocols/watch.md, "Expiries"). Nothing is written when a key
+/// expires, so a timer has to find it. An expired field is removed by the leader of its hash, and watchers learn of that write.
 /// </summary>
-internal sealed class Expiries(CoordinationParts parts, LocalChanges local, Func<Key, bool> isWatched)
+/// <param name="parts">The parts of the node.</param>
+/// <param name="local">The reader of its copies.</param>
+/// <param name="streams">The streams, which say what is watched.</param>
+/// <param name="commands">Returns the runner of commands.</param>
+internal sealed partial class Expiries(CoordinationParts parts, LocalChanges local, ChangeStreams streams, Func<ICommandRunner> commands)
 {
-    private const int KeysMax = 100_000;
+    /// <summary>The difference between the nodes' clocks up to which no expiry is missed.</summary>
+    public static readonly TimeSpan ClockSkewMax = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan LoadAhead = TimeSpan.FromSeconds(5);
-    private static readonly UnixTime Never = new(long.MaxValue);
+    private const int DueAtOnce = 1000;
+    private const int HashesAtOnce = 32;
 
-    private readonly Lock _lock = new(); // guards the three fields below
-    private readonly SortedSet<(UnixTime End, Key Key)> _byEnd = [];
-    private readonly Dictionary<Key, UnixTime> _ends = [];
-    private UnixTime _completeUntil = Never; // later expiries were left out for lack of room
-    private UnixTime _takenUntil;
-    private Epoch _epoch;
-    private int _needsLoad;
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryPauseMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Has the store scanned again, because other keys are watched now.</summary>
-    public void Reload() => Volatile.Write(ref _needsLoad, 1);
+    private readonly ExpiryQueue _keys = new();
+    private readonly ExpiryQueue _fields = new(); // by the keys of their records
 
-    /// <summary>Forgets all keys, and all expiries up to now.</summary>
-    public void Clear()
+    /// <summary>Sets the timer for a change of a watched key, or of one of its fields.</summary>
+    public void Note(in AppliedChange change)
     {
-        lock (_lock)
+        if (change.FieldExpiresAt != default)
         {
-            _byEnd.Clear();
-            _ends.Clear();
-            (_completeUntil, _takenUntil) = (Never, local.Now);
+            _fields.Add(change.Key, change.FieldExpiresAt);
         }
-
-        Reload();
+        else if (change.Shows != default && change.Shows != ShownKeys.Never)
+        {
+            _keys.Add(change.Key, change.Shows);
+        }
     }
 
-    /// <summary>Notes the expiry of a key, if it has one. A key that has lost its expiry is read in vain when its time comes.</summary>
-    public void Note(Key key, Container container)
+    /// <summary>Returns the notice for an expired copy that a write has replaced before the timer found it; otherwise null.</summary>
+    public Notice? OvertakenBy(in AppliedChange change)
     {
-        if (local.EndOf(key, container, _takenUntil) is not { } end)
+        if (change.Expired is not { } before)
+        {
+            return null;
+        }
+
+        // The time of the write decides, so that all owners agree. A dot can be far ahead of the clocks, though.
+        var now = local.Now;
+        return
+            local.ExpiryOf(change.Key, before) is { At: var end }
+            && end <= change.Dot.Time.Physical
+            && end <= now + ClockSkewMax
+            && (now < end + Second || !_loads.IsEmpty || _keys.MayBeWaiting(change.Key, end))
+            ? new Notice(Key.From(change.Key.Span.ToArray()), before, NoticeKind.Expired)
+            : null;
+    }
+
+    /// <summary>Forgets all timers.</summary>
+    public void Clear()
+    {
+        _keys.Clear();
+        _fields.Clear();
+    }
+
+    /// <summary>Gives the streams a notice for each key that has expired, as long as they have room.</summary>
+    public async Task FindExpiredKeysAsync()
+    {
+        while (streams.HaveRoom && _keys.TakeDue(local.Now, DueAtOnce) is { Count: > 0 } due)
+        {
+            foreach (var key in due)
+            {
+                var (container, now) = ((await local.ReadAsync(key)).Container, local.Now);
+                if (local.EventOf(key, container, now) is WatchEvent.Expired)
+                {
+                    streams.AddExpired(new Notice(key, container, NoticeKind.Expired));
+                }
+                else if (local.EndOf(key, container, now) is { } end)
+                {
+                    _keys.Add(key, end);
+                }
+            }
+        }
+    }
+
+    /// <summary>Asks the leaders to remove the fields that have expired. Every owner asks, and the first request does the work.</summary>
+    public async Task RemoveExpiredFieldsAsync()
+    {
+        while (_fields.TakeDue(local.Now, DueAtOnce) is { Count: > 0 } due)
+        {
+            var expired = new List<Field>();
+            foreach (var record in due)
+            {
+                if (await ReadFieldAsync(record) is not { } field)
+                {
+                    continue;
+                }
+
+                if (field.End <= local.Now)
+                {
+                    expired.Add(field);
+                }
+                else
+                {
+                    _fields.Add(record, field.End);
+                }
+            }
+
+            foreach (var hashes in expired.GroupBy(static field => field.Hash).Chunk(HashesAtOnce))
+            {
+                await Task.WhenAll(hashes.Select(RemoveAsync));
+            }
+        }
+    }
+
+    private async ValueTask<Field?> ReadFieldAsync(Key record)
+    {
+        var held = await parts.Replica.ReadRecordAsync(record, CancellationToken.None);
+        return ExpiringFields.ExpiryOf(held.Container) is { } end && ElementKeys.TryGetCollection(record, out var hash)
+            ? new Field(hash, record, end)
+            : null;
+    }
+
+    private async Task RemoveAsync(IGrouping<Key, Field> fields)
+    {
+        // The head expires with the last field, and the timer of the key reports that.
+        var (hash, head) = (fields.Key, (await local.ReadAsync(fields.Key)).Container);
+        if (!streams.Watches(hash.Span) || local.EventOf(hash, head, local.Now) is not WatchEvent.Written { IsCollection: true })
         {
             return;
         }
 
-        lock (_lock)
+        // The leader's clock may be behind, so the fields are checked again for a few seconds even if the request succeeds.
+        var hasFailed = await commands().RunAsync(Words.Of(NodeCommands.Settle, hash)) is Reply.Error;
+        var now = local.Now;
+        foreach (var field in fields)
         {
-            // The earlier of two ends stays, since either may come from the later copy.
-            if (_ends.TryGetValue(key, out var known) && (known <= end || !_byEnd.Remove((known, key))))
+            var isRecent = now < field.End + RetryPauseMax;
+            if (isRecent || hasFailed)
             {
-                return;
-            }
-
-            _byEnd.Add((_ends[key] = end, key));
-            if (_byEnd.Count > KeysMax)
-            {
-                var last = _byEnd.Max;
-                _byEnd.Remove(last);
-                _ends.Remove(last.Key);
-                _completeUntil = last.End < _completeUntil ? last.End : _completeUntil;
+                _fields.Add(field.Record, now + (isRecent ? Second : RetryPauseMax));
             }
         }
     }
 
-    /// <summary>Returns the keys that have expired since the last call. Not to be called concurrently.</summary>
-    public async ValueTask<List<Key>> TakeDueAsync(CancellationToken cancellationToken)
-    {
-        var epoch = parts.Cluster.Now.Epoch;
-        if (Interlocked.Exchange(ref _needsLoad, 0) == 1 || epoch != _epoch || RunsOut())
-        {
-            _epoch = epoch;
-            await LoadAsync(cancellationToken);
-        }
-
-        var (now, expired) = (local.Now, new List<Key>());
-        while (TakeNext(now) is { } key)
-        {
-            var container = (await local.ReadAsync(key)).Container;
-            if (local.EventOf(key, container, now) is WatchEvent.Expired)
-            {
-                expired.Add(key);
-            }
-            else if (local.EndOf(key, container, now) is not null)
-            {
-                Note(key, container);
-            }
-        }
-
-        _takenUntil = now < _completeUntil ? now : _completeUntil + -TimeSpan.FromMilliseconds(1);
-        return expired;
-    }
-
-    private bool RunsOut()
-    {
-        lock (_lock)
-        {
-            return _completeUntil != Never && _completeUntil < local.Now + LoadAhead && _byEnd.Count < KeysMax / 2;
-        }
-    }
-
-    private Key? TakeNext(UnixTime now)
-    {
-        lock (_lock)
-        {
-            var (end, key) = _byEnd.Min;
-            if (_byEnd.Count == 0 || end > now)
-            {
-                return null;
-            }
-
-            _byEnd.Remove((end, key));
-            _ends.Remove(key);
-            return key;
-        }
-    }
-
-    private async ValueTask LoadAsync(CancellationToken cancellationToken)
-    {
-        var slots = new SlotSet(local.Known().ToArray().Where(MayHaveExpiries));
-        lock (_lock)
-        {
-            _completeUntil = Never;
-        }
-
-        for (Key? after = null; slots.Count > 0; cancellationToken.ThrowIfCancellationRequested())
-        {
-            if (await local.ScanAsync(slots, after, isWatched) is not var (notices, next))
-            {
-                return;
-            }
-
-            notices.ForEach(notice => Note(notice.Key, notice.Container));
-            if ((after = next) is null)
-            {
-                return;
-            }
-        }
-    }
-
-    // A slot has no counts until its tree is built.
-    private bool MayHaveExpiries(Slot slot) =>
-        !parts.Store.Trees.TryReadRoot(slot, out _)
-        || parts.Store.Trees.CountDatabases(slot, _takenUntil).Any(static count => count.Expiring > 0);
+    private readonly record struct Field(Key Hash, Key Record, UnixTime End);
 }

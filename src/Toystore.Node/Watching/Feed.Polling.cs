@@ -181,18 +181,20 @@ internal sealed partial class Feed
 
     private void Take(FeedStream stream, WatchReply.Polled reply)
     {
+        // An expiry comes before the event of the write that has replaced the expired copy.
+        foreach (var notice in reply.Notices.Where(static notice => notice.Kind == NoticeKind.Expired))
+        {
+            Keys.TakeExpired(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForExpiry);
+        }
+
         foreach (var happened in reply.Events)
         {
             Keys.Take(happened);
         }
 
-        // While a slot moves, only a read says what its readers see.
-        var cluster = _parts.Cluster.Now;
         foreach (var notice in reply.Notices)
         {
-            var slot = Slot.Of(notice.Key);
-            var counts = cluster.Topology.StageOf(slot) == MoveStage.Settled && cluster.Ring.Owners(slot).Contains(stream.Owner);
-            Keys.Take(stream.Owner, notice, counts ? cluster.Ring.QuorumsOf(slot).Writes : int.MaxValue);
+            Keys.Take(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForState);
         }
 
         if (reply.Report is not var (known, floors))
@@ -217,6 +219,17 @@ internal sealed partial class Feed
         {
             RaiseFloors();
         }
+    }
+
+    // While a slot moves, only a read says what its readers see.
+    private (int ForState, int ForExpiry) NoticesNeeded(FeedStream stream, Key key)
+    {
+        var (cluster, slot) = (_parts.Cluster.Now, Slot.Of(key));
+        var owners = cluster.Ring.Owners(slot);
+        var writes = cluster.Ring.QuorumsOf(slot).Writes;
+        return cluster.Topology.StageOf(slot) == MoveStage.Settled && owners.Contains(stream.Owner)
+            ? (writes, owners.Length - writes + 1)
+            : (int.MaxValue, int.MaxValue);
     }
 
     // A floor counts once the notices that came before it have been reported (rule 4).

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -91,10 +92,16 @@ internal sealed partial class Feed : IBackgroundJob
                     };
             }
 
+            if (listener.WantsEvents && _ofEvents.Count == 0)
+            {
+                Keys.BeginEvents();
+            }
+
             _listeners.Add(listener);
             _byPrefix.Add(listener.Prefix, listener);
             _ofEvents.AddRange(listener.WantsEvents ? [listener] : []);
             listener.Version = ++_version;
+            listener.CompleteAfter = Keys.Serial;
             _attaching.Add((_version, attached));
         }
 
@@ -150,20 +157,23 @@ internal sealed partial class Feed : IBackgroundJob
         var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
         return IsStopped || _parts.IsInDoubt()
             ? null
-            : (await _reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None)).Container?.WithoutValues();
+            : (await _reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None)).Container?.ForWatches();
     }
 
     private FeedKeys NewKeys() =>
         new(
             _own.Local,
             _parts.Time,
-            change =>
+            (change, previousSerial) =>
             {
                 _found.Clear();
                 _byPrefix.Find(change.Key.Span, _found);
                 foreach (var listener in _found)
                 {
-                    listener.Take(change);
+                    if (previousSerial <= listener.CompleteAfter)
+                    {
+                        listener.Take(change);
+                    }
                 }
             },
             happened => _ofEvents.ForEach(listener => listener.Take(happened))

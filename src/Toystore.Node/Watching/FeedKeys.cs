@@ -13,9 +13,14 @@ namespace Toystore.Node.Watching;
 /// </remarks>
 /// <param name="local">The source of events for states.</param>
 /// <param name="time">The clock.</param>
-/// <param name="report">Takes the state of a key, for all watchers.</param>
-/// <param name="announce">Takes the event of a command.</param>
-internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<WatchEvent.OfKey> report, Action<KeyEvent> announce)
+/// <param name="report">Takes the state of a key for all watchers, and the serial of its previous report, or 0.</param>
+/// <param name="announce">Takes a keyspace notification.</param>
+internal sealed partial class FeedKeys(
+    LocalChanges local,
+    TimeProvider time,
+    Action<WatchEvent.OfKey, long> report,
+    Action<KeyEvent> announce
+)
 {
     private const int BytesMax = 64 << 20;
     private const int EntryBytes = 400;
@@ -84,25 +89,12 @@ internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<Wat
         }
     }
 
-    /// <summary>Takes the event of a command. It waits for the report of its write, and for the earlier events of its key.</summary>
-    public void Take(KeyEvent happened)
-    {
-        if (happened.Dot == default && _entries.GetValueOrDefault(happened.Key)?.Events is not { Count: > 0 })
-        {
-            announce(happened);
-            return;
-        }
-
-        var entry = EntryOf(happened.Key);
-        (entry.Events ??= []).Enqueue((happened, time.GetTimestamp()));
-        Release(entry);
-    }
-
     /// <summary>
     /// Schedules reads for notices that are short of W, and forgets keys whose serial is below that of all polls under way.
     /// </summary>
     public void Advance(long oldestPoll)
     {
+        _announced.FollowClock(local.Now);
         while (_waiting.TryPeek(out var first) && (Covers(first.Entry.Told, first.Noticed) || time.GetElapsedTime(first.At) >= NoticeWait))
         {
             _waiting.Dequeue();
@@ -210,7 +202,16 @@ internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<Wat
         return holders;
     }
 
-    private WatchEvent.OfKey StateOf(Entry entry) => local.EventOf(entry.Key, entry.Known!, local.Now);
+    private WatchEvent.OfKey StateOf(Entry entry)
+    {
+        var state = local.EventOf(entry.Key, entry.Known!, local.Now);
+        if (state is WatchEvent.Written { ExpiresAt: { } end })
+        {
+            _announced.ForgetReport(entry.Key, UnixTime.From(end));
+        }
+
+        return state;
+    }
 
     private Entry EntryOf(Key key)
     {
@@ -241,31 +242,18 @@ internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<Wat
     {
         var before = entry.Told?.Digest;
         entry.Told = entry.Known = entry.Known?.Merge(state) ?? state;
-        Release(entry);
         var change = StateOf(entry);
+        var expiry = change is WatchEvent.Expired ? local.ExpiryOf(entry.Key, entry.Told) : null;
+        if (expiry is not null)
+        {
+            Confirm(entry, expiry.Value);
+        }
+
+        Release(entry);
         if (before != entry.Told.Digest || (change is WatchEvent.Expired && !entry.IsToldExpired))
         {
             entry.IsToldExpired = change is WatchEvent.Expired;
-            report(change);
-        }
-    }
-
-    // The event of a write that no quorum shows is dropped in the end.
-    private void Release(Entry entry)
-    {
-        while (entry.Events?.TryPeek(out var first) == true)
-        {
-            var isDone = first.Event.Dot == default || entry.Told?.Context.Covers(first.Event.Dot) == true;
-            if (!isDone && time.GetElapsedTime(first.At) < RetryPauseMax)
-            {
-                return;
-            }
-
-            entry.Events.Dequeue();
-            if (isDone)
-            {
-                announce(first.Event);
-            }
+            report(change, expiry is { At: var end } ? _announced.NoteReport(entry.Key, end, entry.Told.Digest, Serial) : 0);
         }
     }
 
@@ -295,6 +283,6 @@ internal sealed class FeedKeys(LocalChanges local, TimeProvider time, Action<Wat
 
         public long UsedAt { get; set; }
 
-        public Queue<(KeyEvent Event, long At)>? Events { get; set; }
+        public Queue<WaitingEvent>? Events { get; set; }
     }
 }

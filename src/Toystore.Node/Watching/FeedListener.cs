@@ -16,10 +16,15 @@ internal abstract class FeedListener(ReadOnlyMemory<byte> prefix)
     /// <summary>The first version of the feed's interests that has the prefix.</summary>
     public long Version { get; set; }
 
+    /// <summary>
+    /// The serial after which the listener has kept every change. An expiry that was reported since then is not repeated to it.
+    /// </summary>
+    public long CompleteAfter { get; set; }
+
     /// <summary>Takes the new state of a key.</summary>
     public abstract void Take(WatchEvent.OfKey change);
 
-    /// <summary>Takes the event of a command.</summary>
+    /// <summary>Takes a keyspace notification.</summary>
     public virtual void Take(KeyEvent happened) { }
 
     /// <summary>Notes that a stream has opened or ended, or knows other slots. It may have missed changes of those that it lacks.</summary>

@@ -11,15 +11,15 @@ namespace Toystore.Node.Watching;
 /// <summary>Reads this node's copies for watches: one key as a notice, or the keys that have changed since a cursor.</summary>
 internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
 {
-    private const int PageRecordsMax = 1024;
-    private const int PageBytesMax = 1 << 20;
-
     private readonly PurgedKeys _purged = new();
     private volatile ReadableSlots? _readable;
     private volatile bool _isFollowing;
 
     /// <summary>The time by this node's clock.</summary>
     public UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+
+    /// <summary>The records of this node.</summary>
+    public RecordPages Records { get; } = new(parts.Store);
 
     /// <summary>Begins to remember purged keys. Completes once the floors are loaded; until then this node knows no slot.</summary>
     public async Task FollowPurgesAsync()
@@ -73,12 +73,29 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
             ? UnixTime.From(end)
             : null;
 
+    /// <summary>Returns the expiry of a key, past or future; null if it has none, or was deleted.</summary>
+    public KeyExpiry? ExpiryOf(Key key, Container container)
+    {
+        if (container.LastWrite is not { ExpiresAt: { } end } last)
+        {
+            return null;
+        }
+
+        // Siblings may outlive the last write.
+        return EventOf(key, container, end) switch
+        {
+            WatchEvent.Expired => new KeyExpiry(end, ExpiringFields.EndsWithLastField(last)),
+            WatchEvent.Written { ExpiresAt: { } later } => new KeyExpiry(UnixTime.From(later), IsOfLastField: false),
+            _ => null,
+        };
+    }
+
     /// <summary>Reads a key.</summary>
     public async ValueTask<Notice> ReadAsync(Key key) =>
         NoticeOf(key, await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None));
 
-    /// <summary>Answers a scan (docs/protocols/watch.md, rules 5 and 6).</summary>
-    public async ValueTask<WatchReply> AnswerAsync(WatchRequest.Scan scan)
+    /// <summary>Answers a scan for the feed of a stream (docs/protocols/watch.md, rules 5 and 6).</summary>
+    public async ValueTask<WatchReply> AnswerAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
         var (slots, now) = (scan.Slots.ToArray(), Now);
         if (slots.Length == 0 || !slots.All(Knows))
@@ -86,7 +103,7 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
             return new WatchReply.Broken();
         }
 
-        if (await ScanAsync(scan.Slots, scan.After, HasPrefix) is not var (notices, next))
+        if (await ReadPageAsync(scan, stream) is not var (notices, next))
         {
             return new WatchReply.Broken();
         }
@@ -107,40 +124,49 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
             || (scan.Since?[Slot.Of(notice.Key)] is { } since && HasChanged(notice, since, now));
     }
 
-    /// <summary>Reads the next page of some slots, which must not be empty. Returns null if the disk fails.</summary>
-    public async ValueTask<(List<Notice> Notices, Key? Next)?> ScanAsync(SlotSet slots, Key? after, Func<Key, bool> isWanted)
+    // Returns null if the disk fails.
+    private async ValueTask<(List<Notice> Notices, Key? Next)?> ReadPageAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
-        var all = slots.ToArray();
-        var first =
-            after is { } key && slots.Contains(Slot.Of(key))
-                ? Slot.Of(key)
-                : all.FirstOrDefault(slot => after is null || slot.Index > Slot.Of(after.Value).Index, all[^1]);
+        var (notices, damaged) = (new List<Notice>(), new List<StoreRecord>());
         try
         {
-            var start = after is { } last && Slot.Of(last) == first ? after : null;
-            var page = await parts.Store.ScanAsync(
-                new StorePlace(StoreArea.Data, first),
-                start,
-                new StorePlace(StoreArea.Data, all[^1]),
-                PageRecordsMax,
-                PageBytesMax,
-                CancellationToken.None
-            );
-            var notices = page
-                .Records.Where(record => slots.Contains(record.Key.Slot) && isWanted(record.Key.Key))
-                .Select(record => NoticeOf(Key.From(record.Key.Key.Span.ToArray()), parts.Replica.Decode(record)));
-            return ([.. notices], page.Complete ? default(Key?) : page.Records[^1].Key.Key);
+            var next =
+                !scan.Prefix.IsEmpty && await stream.ScansByNameAsync(Records)
+                    ? await Records.ShowByNameAsync(scan.Prefix, scan.After, See)
+                    : await Records.ShowBySlotAsync(scan.Slots, scan.After, See);
+            notices.AddRange(damaged.Select(record => NoticeOf(record.Key.Key, parts.Replica.Decode(record)))); // requests their repair
+            return (notices, next);
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
         {
             return null;
+        }
+
+        void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
+        {
+            if (!scan.Slots.Contains(place.Slot) || !WatchRules.Covers(scan.Prefix.Span, name))
+            {
+                return;
+            }
+
+            var record = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
+            if (RecordFormat.TryDecodeWithoutValues(record, bytes, out var container, out var flags))
+            {
+                notices.Add(
+                    new Notice(record.Key, container, flags.HasFlag(RecordFlags.Incomplete) ? NoticeKind.Unreadable : NoticeKind.Changed)
+                );
+            }
+            else
+            {
+                damaged.Add(new StoreRecord(record, bytes.ToArray()));
+            }
         }
     }
 
     private static Notice NoticeOf(Key key, HeldContainer held) =>
         new(
             key,
-            held.Container.WithoutValues(),
+            held.Container.ForWatches(),
             held is { Unknowing: false, Trouble: RecordTrouble.None } ? NoticeKind.Changed : NoticeKind.Unreadable
         );
 

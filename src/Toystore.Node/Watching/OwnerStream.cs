@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
@@ -12,11 +13,13 @@ internal sealed class OwnerStream(ulong id)
     public const int BytesMax = 8 << 20;
 
     private const int EntryBytes = 64;
+    private const int ExpiredBytes = 256; // with its container
     private const int NoticesMax = 2048; // of one reply
     private const int NoticeBytesMax = 512 << 10;
 
-    private readonly Dictionary<Key, NoticeKind> _kinds = [];
-    private readonly Queue<Key> _order = [];
+    private readonly HashSet<Key> _changed = [];
+    private readonly Queue<(Key Key, Container? Expired)> _order = []; // a changed key has no container, since the poll reads it
+    private readonly TaskCompletionSource<bool> _scansByName = new();
     private List<KeyEvent> _events = [];
     private PrefixTable<OwnerStream> _prefixes = new();
     private Signal? _waiting;
@@ -48,34 +51,55 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>True if no key waits.</summary>
     public bool IsDrained => _order.Count == 0;
 
+    /// <summary>True if so much waits that the timers should pause.</summary>
+    public bool IsCrowded => !IsBroken && _bytes > BytesMax / 4;
+
+    /// <summary>The watched prefixes.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes { get; private set; } = [];
+
+    /// <summary>
+    /// Returns true if scans go in the order of names. The first answer holds for the life of the stream, since a scan would miss keys if
+    /// its order changed between two pages. Needs no lock.
+    /// </summary>
+    public async ValueTask<bool> ScansByNameAsync(RecordPages records)
+    {
+        if (!_scansByName.Task.IsCompleted)
+        {
+            _scansByName.TrySetResult(await records.HasNamesAsync());
+        }
+
+        return await _scansByName.Task;
+    }
+
     /// <summary>True if the notices fill a reply, so that more may wait at their owner.</summary>
     public static bool MayHaveMore(IReadOnlyList<Notice> notices) =>
-        notices.Count >= NoticesMax || notices.Sum(static notice => EntryBytes + notice.Key.Length) >= NoticeBytesMax;
+        notices.Count >= NoticesMax
+        || notices.Sum(static notice => BytesOf(notice.Key, notice.Kind == NoticeKind.Expired ? notice.Container : null)) >= NoticeBytesMax;
 
     /// <summary>Replaces the interests.</summary>
     public void Follow(Interests interests)
     {
         (_prefixes, WantsEvents) = (new(), interests.WantsEvents);
+        Prefixes = interests.Prefixes;
         foreach (var prefix in interests.Prefixes)
         {
             _prefixes.Add(prefix, this);
         }
     }
 
-    /// <summary>True if a key is watched.</summary>
-    public bool Wants(Key key) => !IsBroken && _prefixes.Find(key.Span);
+    /// <summary>True if a key is watched, or every key with this prefix.</summary>
+    public bool Watches(ReadOnlySpan<byte> key) => _prefixes.Find(key);
 
-    /// <summary>Notes that a key, whose bytes do not change, needs a notice.</summary>
-    public void Add(Key key, NoticeKind kind)
+    /// <summary>Notes that a key, whose bytes do not change, needs a notice: of its present copy, or of one that has expired.</summary>
+    public void Add(Key key, Container? expired = null)
     {
-        if (!_kinds.TryAdd(key, kind))
+        if (IsBroken || (expired is null && !_changed.Add(key)))
         {
-            _kinds[key] = kind == NoticeKind.Expired ? kind : _kinds[key];
             return;
         }
 
-        _order.Enqueue(key);
-        _bytes += EntryBytes + key.Length;
+        _order.Enqueue((key, expired));
+        _bytes += BytesOf(key, expired);
         if (_bytes > BytesMax)
         {
             Break();
@@ -105,14 +129,18 @@ internal sealed class OwnerStream(ulong id)
     }
 
     /// <summary>Takes the keys and the events of one reply.</summary>
-    public (List<(Key Key, NoticeKind Kind)> Keys, List<KeyEvent> Events) Take()
+    public (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events) Take()
     {
-        var (keys, events, least) = (new List<(Key, NoticeKind)>(), _events, _bytes - NoticeBytesMax);
-        while (keys.Count < NoticesMax && _bytes > least && _order.TryDequeue(out var key))
+        var (keys, events, least) = (new List<(Key, Container?)>(), _events, _bytes - NoticeBytesMax);
+        while (keys.Count < NoticesMax && _bytes > least && _order.TryDequeue(out var next))
         {
-            _kinds.Remove(key, out var kind);
-            _bytes -= EntryBytes + key.Length;
-            keys.Add((key, kind));
+            if (next.Expired is null)
+            {
+                _changed.Remove(next.Key);
+            }
+
+            _bytes -= BytesOf(next.Key, next.Expired);
+            keys.Add(next);
         }
 
         (_events, _eventBytes, _isWoken) = ([], 0, false);
@@ -142,11 +170,13 @@ internal sealed class OwnerStream(ulong id)
     public void Break()
     {
         IsBroken = true;
-        _kinds.Clear();
+        _changed.Clear();
         _order.Clear();
         _events.Clear();
         Release();
     }
+
+    private static int BytesOf(Key key, Container? expired) => key.Length + (expired is null ? EntryBytes : ExpiredBytes);
 
     private void Release()
     {

@@ -56,6 +56,7 @@ internal sealed partial class Watch
     private void Uncover()
     {
         _covers.Clear();
+        CompleteAfter = feed.Keys.Serial;
         (_unscanned, _scan, _isWhole, _needsRecent) = (new SlotSet(), null, false, true);
     }
 

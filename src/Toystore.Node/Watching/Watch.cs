@@ -159,6 +159,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
                 return (false, [], null);
             }
 
+            CompleteAfter = _hasOverflowed ? feed.Keys.Serial : CompleteAfter;
             var (isReset, changes) = (_isReset, _queue.Values);
             (_queue, _bytes, _isReset, _hasOverflowed, _taken) = ([], 0, false, false, _position);
             _isCaughtUp |= CloseGaps();

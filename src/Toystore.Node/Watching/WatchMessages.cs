@@ -51,7 +51,7 @@ internal abstract record WatchReply
 /// <summary>The prefixes that a node's watchers have, and whether any wants the events of commands.</summary>
 internal sealed record Interests(IReadOnlyList<ReadOnlyMemory<byte>> Prefixes, bool WantsEvents);
 
-/// <summary>An owner's copy of a key, without values, as it was read after the request for it had arrived.</summary>
+/// <summary>An owner's copy of a key, without values. A changed copy was read after the request for it had arrived.</summary>
 internal readonly record struct Notice(Key Key, Container Container, NoticeKind Kind);
 
 /// <summary>The reasons for a notice.</summary>
@@ -60,12 +60,15 @@ internal enum NoticeKind : byte
     /// <summary>The copy has changed.</summary>
     Changed,
 
-    /// <summary>The key has expired by the owner's clock.</summary>
+    /// <summary>The copy has expired, and may have been replaced since.</summary>
     Expired,
 
     /// <summary>The copy has changed, and the owner cannot read all of it.</summary>
     Unreadable,
 }
+
+/// <summary>The expiry of a key. <paramref name="IsOfLastField"/>: true if it is a hash that ends with its last field.</summary>
+internal readonly record struct KeyExpiry(UnixTime At, bool IsOfLastField);
 
 /// <summary>The event of a command, by its name in keyspace notifications.</summary>
 /// <param name="Key">The key.</param>

@@ -53,13 +53,7 @@ internal sealed class Notifications(Listeners listeners, Func<Feed?> feed) : Doo
     }
 
     /// <inheritdoc/>
-    public override void Take(WatchEvent.OfKey change)
-    {
-        if (change is WatchEvent.Expired)
-        {
-            Publish(change.Key, "expired");
-        }
-    }
+    public override void Take(WatchEvent.OfKey change) { }
 
     /// <inheritdoc/>
     public override void Take(KeyEvent happened) => Publish(happened.Key, happened.Name);

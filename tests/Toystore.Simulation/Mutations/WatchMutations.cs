@@ -6,6 +6,8 @@ namespace Toystore.Simulation.Mutations;
 internal static class WatchMutations
 {
     private const string Keys = "src/Toystore.Node/Watching/FeedKeys.cs";
+    private const string Announced = "src/Toystore.Node/Watching/AnnouncedExpiries.cs";
+    private const string Expiries = "src/Toystore.Node/Watching/Expiries.cs";
     private const string Polling = "src/Toystore.Node/Watching/Feed.Polling.cs";
     private const string Local = "src/Toystore.Node/Watching/LocalChanges.cs";
     private const string Scanning = "src/Toystore.Node/Watching/Watch.Scanning.cs";
@@ -64,6 +66,16 @@ internal static class WatchMutations
                 "purged-keys-left-out",
                 "A scan leaves out the keys that were purged after its cursor.",
                 new Edit(Local, "&& next is null ?", "&& next is null && !IsPlanted ?")
+            ),
+            new(
+                "expiry-forgotten",
+                "A feed does not remember the expiries that it has announced.",
+                new Edit(Announced, "_reports.Add(IdOf(key, end), default);", "_reports[IsPlanted ? 0 : IdOf(key, end)] = default;")
+            ),
+            new(
+                "overwritten-expiry-missed",
+                "An expired copy that is replaced before its timer fires is not noticed.",
+                new Edit(Expiries, "if (change.Expired is not { } before)", "if (IsPlanted || change.Expired is not { } before)")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstWatching + 1 }),
     ];

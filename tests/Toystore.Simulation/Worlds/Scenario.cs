@@ -76,6 +76,8 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             : [];
         var copying = Task.WhenAll(watchers.Select(static watcher => watcher.RunAsync()));
         var working = workload.RunAsync();
+        var expiries = world.Shape.HasWatchers ? new ExpiryClient(world) : null;
+        var expiring = expiries?.RunAsync(workload.Until) ?? Task.CompletedTask;
         var backingUp = backups?.RunAsync(() => working.IsCompleted) ?? Task.CompletedTask;
         var shopping = Task.WhenAll(ShopAsync(workload.Until), BankAsync(workload.Until));
         await working;
@@ -97,6 +99,8 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await _reshaping.EndAsync(); // what was changed then moves slots again
         await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(workload.Keys)));
         await copying;
+        await (expiries?.EndAsync() ?? Task.CompletedTask);
+        await expiring;
         await world.Oracles.EndAsync();
         await (backups?.EndAsync() ?? Task.CompletedTask);
         foreach (var node in world.Nodes)

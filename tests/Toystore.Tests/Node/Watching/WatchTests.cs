@@ -183,6 +183,40 @@ public sealed class WatchTests
             Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadDigest or PeerRequest.ReadContainer);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_watch_of_a_prefix_walks_through_a_store_only_if_that_has_no_index_of_names(bool hasNames) =>
+        TestCluster.Run(async cluster =>
+        {
+            var value = TestCluster.Value("v") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) };
+            foreach (var key in Enumerable.Range(0, 1100).Select(static number => $"a{number}").Append("b"))
+            {
+                await cluster[1].PutAsync(key, value);
+            }
+
+            cluster.Nodes.ForEach(node => node.Store.IsInOrder = hasNames);
+            var pages = cluster.Nodes.Sum(static node => node.Store.Pages);
+            using var watcher = await TestWatcher.StartAsync(cluster, 0, "a", new() { IncludesPresentKeys = true });
+            Assert.Equal(1 + 1100, (await watcher.TakeAsync(200)).Length);
+            Assert.Equal(hasNames, pages == cluster.Nodes.Sum(static node => node.Store.Pages));
+            Assert.Equal(1100, (await watcher.TakeAsync(6000)).Length);
+        });
+
+    [Fact]
+    public void A_watch_of_keys_that_are_watched_already_reads_nothing() =>
+        Run(async cluster =>
+        {
+            await cluster.AskAsync(1, "set ab 1 ex 1000");
+            using var first = await TestWatcher.StartAsync(cluster, 0, "a");
+            await cluster.PassAsync(200);
+            var reads = 0;
+            cluster.Nodes.ForEach(node => node.Store.Naming = node.Store.Paging = () => Task.FromResult(reads++));
+            (await TestWatcher.StartAsync(cluster, 1, "ab")).Dispose();
+            await cluster.PassAsync(200);
+            Assert.Equal(0, reads);
+        });
+
     [Fact]
     public void Nothing_is_sent_once_the_last_watcher_has_left() =>
         Run(async cluster =>

@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Storage;
+
+namespace Toystore.Node.Watching;
+
+/// <content>Sets the timers for what was written before its prefix was watched, and for what a full queue has dropped.</content>
+internal sealed partial class Expiries
+{
+    private readonly ConcurrentQueue<Load> _loads = []; // one for each new prefix; the first is the one in progress
+
+    /// <summary>Schedules the load of a prefix that no stream has watched until now.</summary>
+    public void Schedule(ReadOnlyMemory<byte> prefix) => _loads.Enqueue(new Load(prefix, (local.Now, default), (local.Now, default)));
+
+    /// <summary>Runs the loads that are scheduled or due.</summary>
+    public async Task LoadAsync()
+    {
+        var now = local.Now;
+        var (keysFrom, fieldsFrom) = (_keys.TakeDropped(now), _fields.TakeDropped(now));
+        foreach (var prefix in keysFrom is null && fieldsFrom is null ? [] : streams.Prefixes())
+        {
+            _loads.Enqueue(new Load(prefix, keysFrom ?? (now, default), fieldsFrom ?? (now, default)));
+        }
+
+        for (; _loads.TryPeek(out var load); _loads.TryDequeue(out _))
+        {
+            try
+            {
+                var byName = !load.Prefix.IsEmpty && await local.Records.HasNamesAsync();
+                await (byName ? LoadByNameAsync(load, load.Prefix) : LoadBySlotAsync(load));
+            }
+            catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
+            {
+                // The other owners have timers for the same keys.
+            }
+        }
+    }
+
+    private async Task LoadByNameAsync(Load load, ReadOnlyMemory<byte> prefix)
+    {
+        var after = default(Key?);
+        do
+        {
+            var hashes = new List<Key>();
+            after = await local.Records.ShowByNameAsync(prefix, after, (in place, name, bytes) => See(load, place, name, bytes, hashes));
+            foreach (var hash in hashes)
+            {
+                await LoadByNameAsync(load, ElementKeys.PrefixOf(hash));
+            }
+        } while (after is not null && streams.Watches(load.Prefix.Span));
+    }
+
+    private async Task LoadBySlotAsync(Load load)
+    {
+        var slots = new SlotSet(SlotSet.All().ToArray().Where(slot => MayHaveExpiries(slot, load.KeysFrom.Due)));
+        var after = default(Key?);
+        do
+        {
+            after = await local.Records.ShowBySlotAsync(slots, after, (in place, name, bytes) => See(load, place, name, bytes, null));
+        } while (after is not null && streams.Watches(load.Prefix.Span));
+    }
+
+    // A slot has no counts until its tree is built. Records that do not count as permanent keys may be fields, or keys that expire.
+    private bool MayHaveExpiries(Slot slot, UnixTime from) =>
+        !parts.Store.Trees.TryReadRoot(slot, out _)
+        || parts.Store.Trees.KeysOf(slot) > parts.Store.Trees.CountDatabases(slot, from).Sum(static count => count.Keys - count.Expiring);
+
+    // Sets the timer for a record, and adds its key to `hashes` if it may be the head of one.
+    private void See(Load load, in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes, List<Key>? hashes)
+    {
+        var key = Key.From(name.ToArray());
+        var record = new StoreKey(place.Area, place.Slot, key);
+        if (ElementKeys.TryGetCollection(key, out var collection))
+        {
+            if (collection.Span.StartsWith(load.Prefix.Span))
+            {
+                SeeElement(load, record, bytes);
+            }
+        }
+        else if (
+            name.StartsWith(load.Prefix.Span)
+            && !ElementKeys.Has(name)
+            && RecordFormat.TryDecodeWithoutValues(record, bytes, out var container, out _)
+        )
+        {
+            if (local.ExpiryOf(key, container) is { At: var end } && load.KeysFrom.CompareTo((end, key)) <= 0)
+            {
+                _keys.Add(key, end);
+            }
+
+            if (hashes is not null && container.Has(ValueKind.Collection) && MayBeHash(record, bytes))
+            {
+                hashes.Add(key);
+            }
+        }
+    }
+
+    private void SeeElement(Load load, in StoreKey record, ReadOnlySpan<byte> bytes)
+    {
+        if (!RecordFormat.TryDecode(record, bytes.ToArray(), out var container, out _))
+        {
+            _fields.Add(record.Key, local.Now); // a scan omits the value of a large record, so the timer reads it
+        }
+        else if (ExpiringFields.ExpiryOf(container) is { } end && load.FieldsFrom.CompareTo((end, record.Key)) <= 0)
+        {
+            _fields.Add(record.Key, end);
+        }
+    }
+
+    private static bool MayBeHash(in StoreKey record, ReadOnlySpan<byte> bytes) =>
+        !RecordFormat.TryDecode(record, bytes.ToArray(), out var container, out _)
+        || container.Siblings is not [var head]
+        || ExpiringFields.IsHeadOfHash(head);
+
+    // A prefix to read, and the first entry of each queue that is wanted.
+    private sealed record Load(ReadOnlyMemory<byte> Prefix, (UnixTime Due, Key Key) KeysFrom, (UnixTime Due, Key Key) FieldsFrom);
+}
