@@ -11,7 +11,7 @@ namespace Toystore;
 /// requests of a peer that are worked on, of one connection   1/8   128 MiB     77 MiB
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
 /// collections in use                                         1/4              154 MiB
-/// backlogs of Redis clients                                  1/4              154 MiB
+/// backlogs of Redis clients and HTTP watchers                1/4              154 MiB
 /// one Redis request, and one reply                           1/8     4 GiB    100 MiB, which is the least
 /// jobs on their way to their owners, and their replies       1/48             one, in memory about six times
 /// </code>
@@ -56,7 +56,7 @@ internal readonly record struct MemoryShares(long Available)
     /// <summary>The memory for the collections whose commands this node runs, and the most that one of them may take.</summary>
     public long Collections => Available / 4;
 
-    /// <summary>The memory that Redis clients hold at their own pace: unfinished requests, unread replies and messages.</summary>
+    /// <summary>The memory that clients hold at their own pace: unfinished requests, unread replies, messages and events.</summary>
     public long Backlogs => Available / 4;
 
     /// <summary>The memory for one Redis request beside its large values, and as much for its reply.</summary>

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Logging;
+using Toystore.Server.Resp;
+
 namespace Toystore.Server;
 
 /// <summary>
@@ -7,13 +10,21 @@ namespace Toystore.Server;
 /// <param name="Writes">The room for values from clients, until they are written.</param>
 /// <param name="Reads">The room for values that are sent to clients.</param>
 /// <param name="Jobs">The room for large writes to collections, transactions and scripts, while they run.</param>
-internal sealed record ValueRooms(ValueRoom Writes, ValueRoom Reads, ValueRoom Jobs)
+/// <param name="Watched">The room for values that are sent to watchers, who wait for it as long as it takes.</param>
+internal sealed record ValueRooms(ValueRoom Writes, ValueRoom Reads, ValueRoom Jobs, ValueRoom Watched)
 {
+    private Backlogs? _backlogs;
+
     /// <summary>Creates room for this many bytes of values that are written, and for half as many of those that are read.</summary>
     public ValueRooms(long writesBytesMax, TimeProvider time)
         : this(
             new ValueRoom(writesBytesMax, time),
             new ValueRoom(writesBytesMax / 2, time),
-            new ValueRoom(MemoryShares.OfProcess.Jobs, time)
+            new ValueRoom(MemoryShares.OfProcess.Jobs, time),
+            new ValueRoom(writesBytesMax / 8, time) { Patience = Timeout.InfiniteTimeSpan }
         ) { }
+
+    /// <summary>Returns the limit for what clients of all protocols hold at their own pace. The first caller's logger is used.</summary>
+    public Backlogs BacklogsWith(ILogger logger) =>
+        LazyInitializer.EnsureInitialized(ref _backlogs, () => new Backlogs(MemoryShares.OfProcess.Backlogs, logger));
 }

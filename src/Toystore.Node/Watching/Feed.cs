@@ -18,6 +18,7 @@ internal sealed partial class Feed : IBackgroundJob
     public const int ListenersMax = 10_000;
 
     private const int ReadsMax = 64;
+    private const int ValueReadsMax = 16;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -25,6 +26,7 @@ internal sealed partial class Feed : IBackgroundJob
     private readonly CoordinationParts _parts;
     private readonly QuorumReader _reader;
     private readonly ChangeStreams _own;
+    private readonly Turnstile _valueReads;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wanted = new();
     private readonly List<FeedListener> _listeners = [];
@@ -39,6 +41,7 @@ internal sealed partial class Feed : IBackgroundJob
     public Feed(CoordinationParts parts, QuorumReader reader, ChangeStreams own)
     {
         (_parts, _reader, _own) = (parts, reader, own);
+        _valueReads = new Turnstile(ValueReadsMax, parts.Wheel);
         Keys = NewKeys();
     }
 
@@ -129,6 +132,10 @@ internal sealed partial class Feed : IBackgroundJob
 
         Interrupt();
     }
+
+    /// <summary>Creates the reader of values for one watch.</summary>
+    public WatchedValues ValuesFrom(IToystore store, IWatcherMemory? memory) =>
+        new(store, ReadTimeout, _valueReads, _parts.Replica.Large.BytesOf, memory);
 
     /// <summary>Sends a request to a member, which may be this node. Returns null if there is no answer.</summary>
     public async ValueTask<WatchReply?> CallAsync(NodeId member, WatchRequest request)

@@ -10,7 +10,7 @@ namespace Toystore.Node.Watching;
 /// One watch of a prefix: its queue of events, and its cursor (docs/protocols/watch.md). The queue has the latest state of each key. If it
 /// overflows it is dropped, and the owners scan for what was missed once the watcher reads again. Guarded by the lock of the feed.
 /// </summary>
-internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : FeedListener(prefix)
+internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, IWatcherMemory? memory) : FeedListener(prefix)
 {
     /// <summary>The memory of the events that may wait for a watcher, in bytes.</summary>
     public const int BytesMax = 32 << 20;
@@ -20,6 +20,8 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
     private readonly Signal _wake = new();
     private Dictionary<Key, WatchEvent.OfKey> _queue = [];
     private long _bytes;
+    private long _takenBytes; // of the events that have left the queue, until the watcher has got the last of them
+    private long _countedBytes; // in its memory account
     private Position _position = new(new SlotReadings(), new SlotSet()); // of the end of the queue
     private Position? _taken; // of its start; null until the watch has begun
     private bool _isReset;
@@ -37,10 +39,8 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
     )
     {
         var since = WatchRules.Check(feed.ClusterId, prefix.Span, options.Cursor);
-        var (watch, values) = (
-            new Watch(feed, prefix.ToArray()),
-            options.IncludesValues ? new WatchedValues(store, feed.ReadTimeout) : null
-        );
+        var watch = new Watch(feed, prefix.ToArray(), options.Memory);
+        var values = options.IncludesValues ? feed.ValuesFrom(store, options.Memory) : null;
         using var cancelled = cancellationToken.Register(watch._wake.Set);
         try
         {
@@ -61,6 +61,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
                     yield return change;
                 }
 
+                watch.NoteDelivered();
                 if (cursor is not null && cursor != told && values?.IsBehind != true)
                 {
                     told = cursor;
@@ -92,6 +93,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
             Uncover();
         }
 
+        CountMemory();
         _wake.Set();
     }
 
@@ -162,9 +164,26 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix) : Fe
             CompleteAfter = _hasOverflowed ? feed.Keys.Serial : CompleteAfter;
             var (isReset, changes) = (_isReset, _queue.Values);
             (_queue, _bytes, _isReset, _hasOverflowed, _taken) = ([], 0, false, false, _position);
+            _takenBytes = changes.Sum(static change => (long)EventBytes + change.Key.Length);
+            CountMemory();
             _isCaughtUp |= CloseGaps();
             return (isReset, changes, _isCaughtUp ? _position.Cursor : null);
         }
+    }
+
+    private void NoteDelivered()
+    {
+        lock (feed.Lock)
+        {
+            _takenBytes = 0;
+            CountMemory();
+        }
+    }
+
+    private void CountMemory()
+    {
+        memory?.Add(_bytes + _takenBytes - _countedBytes);
+        _countedBytes = _bytes + _takenBytes;
     }
 
     /// <summary>The progress of a watch. Its parts are replaced, never modified.</summary>

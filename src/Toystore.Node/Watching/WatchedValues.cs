@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
 
@@ -7,8 +8,18 @@ namespace Toystore.Node.Watching;
 /// Adds values to the events of a watch. Each written key is read when its watcher takes it, so no value waits in a queue. The read may
 /// show a later state, which is then the event. A key that cannot be read waits for the next call, and the others go on.
 /// </summary>
-internal sealed class WatchedValues(IToystore store, TimeSpan timeout)
+/// <remarks>
+/// Small values are read several at a time. A value that turns out to be large is dropped, and read again alone when the watcher has taken
+/// the events before it and there is memory for it. So a stalled watcher holds at most one large value.
+/// </remarks>
+/// <param name="store">The store.</param>
+/// <param name="timeout">The time limit of a read.</param>
+/// <param name="reads">The limit for the reads of values of unknown size, which all watches of the node share.</param>
+/// <param name="knownBytesOf">Returns the size of a key's record; 0 if it is small or unknown.</param>
+/// <param name="memory">The watcher's memory account, if it has one.</param>
+internal sealed class WatchedValues(IToystore store, TimeSpan timeout, Turnstile reads, Func<Key, int> knownBytesOf, IWatcherMemory? memory)
 {
+    private const int SmallBytesMax = 64 << 10;
     private const int ReadsAtOnce = 8;
     private const int UnreadMax = 10_000;
 
@@ -38,8 +49,14 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout)
         for (var left = new Queue<WatchEvent.OfKey>([.. fresh, .. NextUnread(fresh)]); left.Count > 0; )
         {
             var some = Enumerable.Range(0, Math.Min(ReadsAtOnce, left.Count)).Select(_ => left.Dequeue()).ToList();
-            foreach (var (change, state) in some.Zip(await Task.WhenAll(some.Select(change => StateOfAsync(change, cancellationToken)))))
+            var readings = await Task.WhenAll(some.Select(change => ReadIfSmallAsync(change, cancellationToken)));
+            using var smallValues = new Counted(memory, readings.Sum(static reading => BytesOf(reading.State)));
+            foreach (var (change, reading) in some.Zip(readings))
             {
+                var isLarge = reading.LargeBytes > 0;
+                using var turn = isLarge && memory is not null ? await memory.ReserveAsync(reading.LargeBytes, cancellationToken) : null;
+                var state = isLarge ? await StateOfAsync(change, cancellationToken) : reading.State;
+                using var largeValue = new Counted(memory, isLarge ? BytesOf(state) : 0);
                 if (state is null)
                 {
                     _unread[change.Key] = ++_failures;
@@ -57,6 +74,9 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout)
         }
     }
 
+    private static long BytesOf(WatchEvent.OfKey? state) =>
+        (state as WatchEvent.Written)?.Values.Sum(static value => (long)value.Bytes.Length) ?? 0;
+
     // The keys take turns, so that those whose owners are out of reach do not hold up the others.
     private IEnumerable<WatchEvent.OfKey> NextUnread(List<WatchEvent.OfKey> besides) =>
         _unread
@@ -64,6 +84,30 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout)
             .OrderBy(static each => each.Value)
             .Take(ReadsAtOnce)
             .Select(static each => new WatchEvent.Deleted(each.Key));
+
+    // Returns the size of a large value instead of its state, and neither if the key cannot be read.
+    private async Task<(WatchEvent.OfKey? State, long LargeBytes)> ReadIfSmallAsync(
+        WatchEvent.OfKey change,
+        CancellationToken cancellationToken
+    )
+    {
+        await reads.TryEnterAsync(deadline: null);
+        try
+        {
+            var knownBytes = knownBytesOf(change.Key);
+            if (knownBytes > SmallBytesMax)
+            {
+                return (null, knownBytes);
+            }
+
+            var state = await StateOfAsync(change, cancellationToken);
+            return BytesOf(state) > SmallBytesMax ? (null, BytesOf(state)) : (state, 0);
+        }
+        finally
+        {
+            reads.Leave();
+        }
+    }
 
     private async Task<WatchEvent.OfKey?> StateOfAsync(WatchEvent.OfKey change, CancellationToken cancellationToken) =>
         await store.GetAsync(change.Key, _strictly, cancellationToken) switch
@@ -80,4 +124,19 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout)
                 : new WatchEvent.Written(change.Key) { IsCollection = true },
             _ => null,
         };
+
+    // Bytes that count in the watcher's account until this is disposed of.
+    private readonly struct Counted : IDisposable
+    {
+        private readonly IWatcherMemory? _memory;
+        private readonly long _bytes;
+
+        public Counted(IWatcherMemory? memory, long bytes)
+        {
+            (_memory, _bytes) = (memory, bytes);
+            memory?.Add(bytes);
+        }
+
+        public void Dispose() => _memory?.Add(-_bytes);
+    }
 }

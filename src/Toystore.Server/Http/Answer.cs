@@ -14,6 +14,11 @@ internal static class Answer
 
     public static ValueTask Problem(HttpContext context, Problem problem)
     {
+        if (problem.Status == StatusCodes.Status503ServiceUnavailable && EventStreams.IsFromEventSource(context))
+        {
+            return EventStreams.AskToRetry(context, problem.Detail);
+        }
+
         var response = context.Response;
         response.StatusCode = problem.Status;
         response.ContentType = "application/problem+json";

@@ -7,7 +7,7 @@ using Toystore.Commands;
 namespace Toystore.Server.Http;
 
 /// <summary>The routes <c>/v1/commands</c>, which runs a Redis command on one key, and <c>/v1/channels/{name}</c>.</summary>
-internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, TimeProvider time)
+internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, EventStreams streams)
 {
     private static readonly CommandOutcome NoRoom = new CommandOutcome.NotDone(
         NotDoneReason.Overloaded,
@@ -29,14 +29,15 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         }
 
         var (channel, method) = (Encoding.UTF8.GetString(name), context.Request.Method);
-        var events = new EventStream<ChannelEvent>(time, static (to, happened) =>
-        {
-            to.Write("data: "u8);
-            to.Write(CommandJson.Of(happened).Span);
-        });
-        return HttpMethods.IsGet(method) ? events.AnswerAsync(context, token => store.ListenAsync(channel, token))
+        return HttpMethods.IsGet(method) ? streams.AnswerAsync(context, (_, token) => store.ListenAsync(channel, token), Write)
             : HttpMethods.IsPost(method) ? WithBodyAsync(context, options.ValueBytesMax, body => PublishAsync(context, channel, body))
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, POST"));
+    }
+
+    private static void Write(IBufferWriter<byte> to, ChannelEvent happened)
+    {
+        to.Write("data: "u8);
+        to.Write(CommandJson.Of(happened).Span);
     }
 
     private static long BytesOf(CommandOutcome reply) =>

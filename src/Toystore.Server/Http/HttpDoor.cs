@@ -29,6 +29,7 @@ internal sealed class HttpDoor(
 
     private readonly AccessPassage _passage = new(access, "http");
     private readonly KeyRoutes _keys = new(store, options, rooms, time);
+    private readonly EventStreams _streams = new(rooms.BacklogsWith(logger), rooms.Watched, time);
     private readonly HealthRoutes _health = new(health);
     private readonly CopiesHeader? _copies = health is null ? null : new CopiesHeader(health);
 
@@ -125,12 +126,12 @@ internal sealed class HttpDoor(
 
         if (path is "watch")
         {
-            return new WatchRoute(new GuardedStore(store, caller, throws: true), time).HandleAsync(context, target);
+            return new WatchRoute(new GuardedStore(store, caller, throws: true), _streams).HandleAsync(context, target);
         }
 
         if (path is "commands" || path.StartsWith("channels/", StringComparison.Ordinal))
         {
-            var routes = new CommandRoutes(new GuardedStore(store, caller, throws: true), options, rooms, time);
+            var routes = new CommandRoutes(new GuardedStore(store, caller, throws: true), options, rooms, _streams);
             return path is "commands" ? routes.HandleCommand(context, target) : routes.HandleChannel(context, target, path[9..]);
         }
 

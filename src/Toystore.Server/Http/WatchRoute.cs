@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Toystore.Core;
@@ -10,7 +9,7 @@ namespace Toystore.Server.Http;
 /// <summary>
 /// The route <c>GET /v1/watch</c>: the events of a watch as server-sent events, whose ids are the cursors (docs/watch.md).
 /// </summary>
-internal sealed class WatchRoute(IToystore store, TimeProvider time)
+internal sealed class WatchRoute(IToystore store, EventStreams streams)
 {
     /// <summary>Answers a request, until its client leaves or the server stops.</summary>
     public async ValueTask HandleAsync(HttpContext context, Target target)
@@ -36,11 +35,13 @@ internal sealed class WatchRoute(IToystore store, TimeProvider time)
             return;
         }
 
-        await new EventStream<WatchEvent>(time, Write).AnswerAsync(context, token =>
+        await streams.AnswerAsync(context, Open, Write);
+
+        IAsyncEnumerable<WatchEvent> Open(IWatcherMemory memory, CancellationToken token)
         {
-            var watch = store.WatchAsync(prefix, options, token);
+            var watch = store.WatchAsync(prefix, options with { Memory = memory }, token);
             return limit is { } most ? watch.Take(most) : watch;
-        });
+        }
     }
 
     private static bool TryReadOptions(
@@ -90,7 +91,7 @@ internal sealed class WatchRoute(IToystore store, TimeProvider time)
         return problem is null;
     }
 
-    private static void Write(PipeWriter to, WatchEvent change)
+    private static void Write(IBufferWriter<byte> to, WatchEvent change)
     {
         to.Write(Encoding.ASCII.GetBytes(WatchJson.CursorOf(change) is { } cursor ? $"id: {cursor}\ndata: " : "data: "));
         WatchJson.Write(to, change);

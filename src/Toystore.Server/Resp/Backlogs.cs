@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// A limit on the memory that all Redis clients hold at their own pace: requests that they have sent in part, open transactions,
-/// subscriptions, and replies and messages that they have not read. None of that can wait for room or be made again later, so beyond the
-/// limit the client that holds most is disconnected, as by <c>maxmemory-clients</c> of Redis. Safe to use from any thread.
+/// A limit on the memory that Redis clients and HTTP event streams hold at their own pace: requests that they have sent in part, open
+/// transactions, subscriptions, and replies, messages and events that they have not read. Beyond the limit the client that holds most is
+/// disconnected, as by <c>maxmemory-clients</c> of Redis. Safe to use from any thread.
 /// </summary>
 /// <param name="bytesMax">The limit, in bytes.</param>
 /// <param name="logger">The log for clients that are disconnected.</param>
@@ -20,9 +20,9 @@ internal sealed class Backlogs(long bytesMax, ILogger logger)
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Begins to count for a client. <paramref name="disconnect"/> has to release all that it holds.</summary>
-    public Backlog Open(string address, Action disconnect)
+    public Backlog Open(string address, Action disconnect, string protocol = "Redis")
     {
-        var backlog = new Backlog(this, address, disconnect) { OneMax = bytesMax / 2 };
+        var backlog = new Backlog(this, address, disconnect) { OneMax = bytesMax / 2, Protocol = protocol };
         _open[backlog] = true;
         return backlog;
     }
@@ -46,7 +46,7 @@ internal sealed class Backlogs(long bytesMax, ILogger logger)
 
     private void Evict(Backlog backlog, long held)
     {
-        Log.Evicted(logger, backlog.Address, held >> 20, bytesMax >> 20);
+        Log.Evicted(logger, backlog.Protocol, backlog.Address, held >> 20, bytesMax >> 20);
         backlog.Disconnect();
     }
 
@@ -59,6 +59,9 @@ internal sealed class Backlogs(long bytesMax, ILogger logger)
 
         /// <summary>The address of the client.</summary>
         public string Address => address;
+
+        /// <summary>The name of its protocol.</summary>
+        public required string Protocol { get; init; }
 
         /// <summary>The action that closes its connection at once.</summary>
         public Action Disconnect => disconnect;

@@ -10,7 +10,7 @@ internal static partial class Log
     [LoggerMessage(
         512,
         LogLevel.Warning,
-        "Disconnecting the Redis client {Address}, which holds {HeldMiB} MiB of requests, replies and messages. The limit for all clients together is {LimitMiB} MiB. Make it read faster or ask for less at a time, or give the node more memory"
+        "Disconnecting the {Protocol} client {Address}, which holds {HeldMiB} MiB of requests, replies and messages. The limit for all clients together is {LimitMiB} MiB. Make it read faster or ask for less at a time, or give the node more memory"
     )]
-    public static partial void Evicted(ILogger logger, string address, long heldMiB, long limitMiB);
+    public static partial void Evicted(ILogger logger, string protocol, string address, long heldMiB, long limitMiB);
 }

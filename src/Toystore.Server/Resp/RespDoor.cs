@@ -58,7 +58,7 @@ internal sealed class RespDoor : ConnectionHandler
             options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients },
             options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time)
         );
-        _backlogs = options.Backlogs ?? new Backlogs(MemoryShares.OfProcess.Backlogs, logger);
+        _backlogs = options.Backlogs ?? _rooms.BacklogsWith(logger);
         (_store, _owners, _node) = (store, new OwnerCommands(node), node);
         var version = typeof(RespDoor)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()

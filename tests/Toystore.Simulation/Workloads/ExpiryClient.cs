@@ -45,6 +45,9 @@ internal sealed class ExpiryClient(World world)
         _isOver = true;
     }
 
+    // Another database keeps the keys out of the listings that other clients check.
+    private static Key KeyOf(string name) => Key.From(Databases.Join(1, ((Key)$"{Prefix}{name}").Memory));
+
     private async Task ListenAsync()
     {
         while (!_isOver)
@@ -80,7 +83,7 @@ internal sealed class ExpiryClient(World world)
         for (var number = 0; world.Loop.Now < until; number++)
         {
             var node = _chance.Pick(world.Nodes);
-            await PutAsync(node, $"{Prefix}{number}", node.Clock.GetUtcNow() + _chance.Between(Step, Lifetime));
+            await PutAsync(node, KeyOf($"{number}"), node.Clock.GetUtcNow() + _chance.Between(Step, Lifetime));
             await world.Loop.PassAsync(world.Shape.Duration / KeysMax);
         }
     }
@@ -88,7 +91,7 @@ internal sealed class ExpiryClient(World world)
     private async Task ExpectAsync(Subscriber subscriber, string name, bool isRewritten)
     {
         var node = subscriber.Node;
-        var (key, hash, end) = ((Key)$"{Prefix}{name}", (Key)$"{Prefix}hash:{name}", node.Clock.GetUtcNow() + Lifetime);
+        var (key, hash, end) = (KeyOf(name), KeyOf($"hash:{name}"), node.Clock.GetUtcNow() + Lifetime);
         var hasKey = await PutAsync(node, key, end);
         var hasField =
             await AskAsync(node, Words.Of("hset", hash, "lasting", 1))
@@ -146,13 +149,13 @@ internal sealed class ExpiryClient(World world)
         public override void Take(KeyEvent happened)
         {
             var name = happened.Key.ToString();
-            if (happened.Name is not ("expired" or "hexpired") || !name.StartsWith(ExpiryClient.Prefix, StringComparison.Ordinal))
+            if (happened.Name is not ("expired" or "hexpired") || !name.Contains(ExpiryClient.Prefix, StringComparison.Ordinal))
             {
                 return;
             }
 
             world.Trace.Note("subscriber", $"{happened.Name} {name}");
-            if (!Announced.Add(name))
+            if (!Announced.Add(Key.From(happened.Key.Span.ToArray())))
             {
                 world.Violations.Add(FailureKind.Outcome, nameof(ExpiryClient), $"{node.Id} announced the expiry in {name} twice.");
             }

@@ -92,17 +92,44 @@ public sealed class WatchTests
         });
 
     [Fact]
-    public async Task Keys_that_cannot_be_read_do_not_hold_up_one_that_can_be_read_again()
-    {
-        var store = new PartlyReachable();
-        var values = new WatchedValues(store, TimeSpan.FromSeconds(1));
-        var changes = Enumerable.Range(0, 20).Select(static number => new WatchEvent.Written($"k{number}"));
-        Assert.Equal(0, await ReadAsync(changes));
-        store.Reachable = "k19";
-        Assert.Equal(1, await ReadAsync([]) + await ReadAsync([]) + await ReadAsync([]));
+    public void Keys_that_cannot_be_read_do_not_hold_up_one_that_can_be_read_again() =>
+        Run(async cluster =>
+        {
+            var store = new PartlyReachable();
+            var values = cluster.Nodes[0].Engine.Feed.ValuesFrom(store, memory: null);
+            var changes = Enumerable.Range(0, 20).Select(static number => new WatchEvent.Written($"k{number}"));
+            Assert.Equal(0, await ReadAsync(changes));
+            store.Reachable = "k19";
+            Assert.Equal(1, await ReadAsync([]) + await ReadAsync([]) + await ReadAsync([]));
 
-        ValueTask<int> ReadAsync(IEnumerable<WatchEvent.OfKey> some) => values.ReadAsync(some, default).CountAsync();
-    }
+            ValueTask<int> ReadAsync(IEnumerable<WatchEvent.OfKey> some) => values.ReadAsync(some, default).CountAsync();
+        });
+
+    [Fact]
+    public void A_stalled_watcher_holds_one_large_value_and_all_that_it_holds_is_counted() =>
+        Run(async cluster =>
+        {
+            var (memory, first, second) = (new Account(), new TaskCompletionSource(), new TaskCompletionSource());
+            using var watcher = await TestWatcher.StartAsync(cluster, 0, options: new() { IncludesValues = true, Memory = memory });
+            watcher.Reading = first.Task;
+            await cluster.PutAsync(1, "small", "v");
+            await cluster.PassAsync(10);
+            for (var number = 0; number < 8; number++)
+            {
+                await cluster.PutAsync(1, $"k{number}", new string('v', 100_000));
+            }
+
+            Assert.Single(await watcher.TakeAsync());
+            Assert.InRange(memory.Bytes, 1000, 2000);
+            watcher.Reading = second.Task;
+            first.SetResult();
+            Assert.Single(await watcher.TakeAsync());
+            Assert.InRange(memory.Bytes, 101_000, 102_000);
+            Assert.Equal(1, memory.Turns);
+            second.SetResult();
+            Assert.Equal(7, (await watcher.TakeAsync()).Length);
+            Assert.Equal((0, 0), (memory.Bytes, memory.Turns));
+        });
 
     [Fact]
     public void A_watcher_that_was_cut_off_catches_up() =>
@@ -250,6 +277,23 @@ public sealed class WatchTests
         });
 
     private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(VotingWorld.Five, scenario);
+
+    private sealed class Account : IWatcherMemory, IDisposable
+    {
+        public long Bytes { get; private set; }
+
+        public int Turns { get; private set; }
+
+        public void Add(long bytes) => Bytes += bytes;
+
+        public ValueTask<IDisposable> ReserveAsync(long bytes, CancellationToken cancellationToken)
+        {
+            Turns++;
+            return new(this);
+        }
+
+        public void Dispose() => Turns--;
+    }
 
     private sealed class PartlyReachable() : DelegatingToystore(new InMemoryToystore())
     {
