@@ -65,7 +65,7 @@ internal sealed class LockClaim(LockCommands commands)
         {
             CommandOutcome.NotDone(_, var detail) => detail,
             CommandOutcome.Unknown(var detail) => detail,
-            CommandOutcome.Invalid(var problem) => throw new ToystoreException($"The lock at {commands.Key} cannot be used: {problem}"),
+            CommandOutcome.Invalid invalid => throw ToystoreException.Of(commands.Key, invalid),
             _ => null,
         };
         return outcome;

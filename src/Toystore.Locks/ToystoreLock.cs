@@ -85,6 +85,10 @@ public sealed class ToystoreLock : IDistributedLock
                 {
                     return claim.Failure is { } failure
                         ? throw new ToystoreException($"The lock {Name} could not be taken. {failure}")
+                        {
+                            Reason = ToystoreError.Unavailable,
+                            Key = _commands.Key,
+                        }
                         : null;
                 }
 

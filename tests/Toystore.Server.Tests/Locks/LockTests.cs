@@ -93,7 +93,9 @@ public sealed class LockTests
     public async Task A_caller_that_gives_up_after_a_lost_answer_leaves_the_lock_free()
     {
         _store.AnswerUnknown();
-        await Assert.ThrowsAsync<ToystoreException>(() => _lock.TryAcquireAsync(cancellationToken: Cancel).AsTask());
+        var failure = await Assert.ThrowsAsync<ToystoreException>(() => _lock.TryAcquireAsync(cancellationToken: Cancel).AsTask());
+        Assert.Equal(ToystoreError.Unavailable, failure.Reason);
+        Assert.EndsWith(":report", $"{failure.Key}", StringComparison.Ordinal);
         Assert.NotNull(await _lock.TryAcquireAsync(cancellationToken: Cancel));
     }
 
@@ -201,6 +203,19 @@ public sealed class LockTests
         Assert.Throws<ArgumentOutOfRangeException>(() => shared.TryAcquireAsync(negative, Cancel).AsTask().Status);
         Assert.True(shared.AcquireAsync(null, cancelled).AsTask().IsCanceled);
         Assert.True(shared.TryAcquireAsync(TimeSpan.Zero, cancelled).AsTask().IsCanceled);
+    }
+
+    [Theory]
+    [InlineData(-TimeSpan.TicksPerMillisecond)]
+    [InlineData(long.MaxValue)]
+    public async Task A_caller_with_an_endless_timeout_waits_for_the_holder(long ticks)
+    {
+        var first = await _lock.AcquireAsync(cancellationToken: Cancel);
+        var waiting = _lock.TryAcquireAsync(TimeSpan.FromTicks(ticks), Cancel).AsTask();
+        await first.DisposeAsync();
+        Pass(seconds: 1);
+        await using var second = await waiting;
+        Assert.NotNull(second);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
