@@ -358,7 +358,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
     }
 
-    // Loads and removals can take long, so they run beside the timer of the keys.
+    // Loads and removals can take long, so they run beside the timer of the keys. One that fails must not stop the timers.
     private async Task RunTimersAsync()
     {
         var (loading, removing) = (Task.CompletedTask, Task.CompletedTask);
@@ -367,8 +367,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             while (Count > 0)
             {
                 await Task.Delay(Tick, parts.Time, _stopping.Token);
-                loading = loading.IsCompletedSuccessfully ? Expiries.LoadAsync() : loading;
-                removing = removing.IsCompletedSuccessfully ? Expiries.RemoveExpiredFieldsAsync() : removing;
+                loading = loading.IsCompleted ? Expiries.LoadAsync() : loading;
+                removing = removing.IsCompleted ? Expiries.RemoveExpiredFieldsAsync() : removing;
                 await Expiries.FindExpiredKeysAsync();
                 CloseSilentStreams();
             }
@@ -378,7 +378,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             // The node stops.
         }
 
-        await Task.WhenAll(loading, removing);
+        await Task.WhenAny(Task.WhenAll(loading, removing));
     }
 
     private void CloseSilentStreams()

@@ -51,7 +51,7 @@ internal sealed partial class Expiries
             {
                 await LoadByNameAsync(load, ElementKeys.PrefixOf(hash));
             }
-        } while (after is not null && streams.Watches(load.Prefix.Span));
+        } while (after is not null && IsWanted(load));
     }
 
     private async Task LoadBySlotAsync(Load load)
@@ -61,8 +61,12 @@ internal sealed partial class Expiries
         do
         {
             after = await local.Records.ShowBySlotAsync(slots, after, (in place, name, bytes) => See(load, place, name, bytes, null));
-        } while (after is not null && streams.Watches(load.Prefix.Span));
+        } while (after is not null && IsWanted(load));
     }
+
+    // A narrower watch that began meanwhile has no load of its own, and relies on this one.
+    private bool IsWanted(Load load) =>
+        streams.Watches(load.Prefix.Span) || streams.Prefixes().Exists(prefix => prefix.Span.StartsWith(load.Prefix.Span));
 
     // A slot has no counts until its tree is built. Records that do not count as permanent keys may be fields, or keys that expire.
     private bool MayHaveExpiries(Slot slot, UnixTime from) =>

@@ -49,12 +49,12 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
             return null;
         }
 
-        // The time of the write decides, so that all owners agree. A dot can be far ahead of the clocks, though.
+        // The time of the write decides, so that all owners agree. If its dot is far ahead of this clock, the clock decides.
         var now = local.Now;
         return
             local.ExpiryOf(change.Key, before) is { At: var end }
             && end <= change.Dot.Time.Physical
-            && end <= now + ClockSkewMax
+            && (end <= now || change.Dot.Time.Physical <= now + ClockSkewMax)
             && (now < end + Second || !_loads.IsEmpty || _keys.MayBeWaiting(change.Key, end))
             ? new Notice(Key.From(change.Key.Span.ToArray()), before, NoticeKind.Expired)
             : null;

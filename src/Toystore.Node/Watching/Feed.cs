@@ -27,6 +27,7 @@ internal sealed partial class Feed : IBackgroundJob
     private readonly QuorumReader _reader;
     private readonly ChangeStreams _own;
     private readonly Turnstile _valueReads;
+    private readonly Turnstile _valueRetries;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wanted = new();
     private readonly List<FeedListener> _listeners = [];
@@ -42,6 +43,7 @@ internal sealed partial class Feed : IBackgroundJob
     {
         (_parts, _reader, _own) = (parts, reader, own);
         _valueReads = new Turnstile(ValueReadsMax, parts.Wheel);
+        _valueRetries = new Turnstile(ValueReadsMax, parts.Wheel);
         Keys = NewKeys();
     }
 
@@ -135,7 +137,7 @@ internal sealed partial class Feed : IBackgroundJob
 
     /// <summary>Creates the reader of values for one watch.</summary>
     public WatchedValues ValuesFrom(IToystore store, IWatcherMemory? memory) =>
-        new(store, ReadTimeout, _valueReads, _parts.Replica.Large.BytesOf, memory);
+        new(store, ReadTimeout, _valueReads, _valueRetries, _parts.Replica.Large.BytesOf, memory);
 
     /// <summary>Sends a request to a member, which may be this node. Returns null if there is no answer.</summary>
     public async ValueTask<WatchReply?> CallAsync(NodeId member, WatchRequest request)

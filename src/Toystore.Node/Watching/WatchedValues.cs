@@ -15,9 +15,17 @@ namespace Toystore.Node.Watching;
 /// <param name="store">The store.</param>
 /// <param name="timeout">The time limit of a read.</param>
 /// <param name="reads">The limit for the reads of values of unknown size, which all watches of the node share.</param>
+/// <param name="retries">A separate limit for keys whose last read has failed, so that their timeouts delay no others.</param>
 /// <param name="knownBytesOf">Returns the size of a key's record; 0 if it is small or unknown.</param>
 /// <param name="memory">The watcher's memory account, if it has one.</param>
-internal sealed class WatchedValues(IToystore store, TimeSpan timeout, Turnstile reads, Func<Key, int> knownBytesOf, IWatcherMemory? memory)
+internal sealed class WatchedValues(
+    IToystore store,
+    TimeSpan timeout,
+    Turnstile reads,
+    Turnstile retries,
+    Func<Key, int> knownBytesOf,
+    IWatcherMemory? memory
+)
 {
     private const int SmallBytesMax = 64 << 10;
     private const int ReadsAtOnce = 8;
@@ -91,7 +99,8 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout, Turnstile
         CancellationToken cancellationToken
     )
     {
-        await reads.TryEnterAsync(deadline: null);
+        var limit = _unread.ContainsKey(change.Key) ? retries : reads;
+        await limit.TryEnterAsync(deadline: null);
         try
         {
             var knownBytes = knownBytesOf(change.Key);
@@ -105,7 +114,7 @@ internal sealed class WatchedValues(IToystore store, TimeSpan timeout, Turnstile
         }
         finally
         {
-            reads.Leave();
+            limit.Leave();
         }
     }
 

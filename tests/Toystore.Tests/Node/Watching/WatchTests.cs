@@ -245,6 +245,26 @@ public sealed class WatchTests
         });
 
     [Fact]
+    public void A_watch_gets_its_expiries_although_a_wider_one_leaves_while_their_timers_are_loaded() =>
+        TestCluster.Run(async cluster =>
+        {
+            for (var number = 0; number < 1100; number++)
+            {
+                await cluster.PutAsync(1, $"a{number}", "v");
+            }
+
+            await cluster[1].PutAsync("ab", TestCluster.Value("v") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(2) });
+            var disks = new TaskCompletionSource();
+            cluster.Nodes.ForEach(node => node.Store.Naming = () => disks.Task);
+            var wider = await TestWatcher.StartAsync(cluster, 0, "a");
+            using var watcher = await TestWatcher.StartAsync(cluster, 0, "ab");
+            wider.Dispose();
+            await watcher.TakeAsync(100);
+            disks.SetResult();
+            Assert.Equal(["expired ab"], await watcher.TakeAsync(3000));
+        });
+
+    [Fact]
     public void Nothing_is_sent_once_the_last_watcher_has_left() =>
         Run(async cluster =>
         {
