@@ -49,7 +49,8 @@ internal sealed partial class Feed
 
     private async Task GiveUpInTimeAsync(CatchUpWait wait)
     {
-        await Alarm.EndsBeforeAsync(wait.EndAsync(), Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
+        var ending = wait.EndAsync().WaitAsync(_stopping.Token);
+        await Alarm.EndsBeforeAsync(ending, Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
         lock (Lock)
         {
             if (_catchUps.Remove(wait))

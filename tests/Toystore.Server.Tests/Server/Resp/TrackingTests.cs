@@ -177,6 +177,22 @@ public sealed class TrackingTests : SingleNodeTests
     }
 
     [Fact]
+    public async Task Names_beyond_the_limit_of_the_table_are_invalidated()
+    {
+        await using var client = await ConnectAsync("ON", "CONFIG SET tracking-table-max-keys 2; MGET a b c");
+        Assert.Matches(@"^\[invalidate \[[abc]\]\]$", await PushesAsync(client));
+        Assert.Contains("tracking_total_keys:2\r\n", await client.AskAsync("INFO stats"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_field_that_expires_invalidates_its_hash()
+    {
+        await using var client = await ConnectAsync("ON NOLOOP", "HSET h brief 1 lasting 2; HGETALL h; HPEXPIRE h 200 FIELDS 1 brief");
+        Assert.Equal("[invalidate [h]]", await client.ReplyAsync());
+        Assert.Equal("[lasting 2]", await client.AskAsync("HGETALL h"));
+    }
+
+    [Fact]
     public async Task A_client_that_reads_no_invalidations_is_disconnected_at_the_limit_of_all_clients()
     {
         var backlogs = new Backlogs(1 << 20, NullLogger.Instance);
