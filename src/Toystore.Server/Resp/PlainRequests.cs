@@ -44,9 +44,6 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// <summary>The timestamp at which the first request began.</summary>
     public long Began { get; private set; }
 
-    /// <summary>The value of <see cref="Tracker.Now"/> before the first request began.</summary>
-    public long TrackerMoment { get; set; }
-
     /// <summary>The replies, in the order of the requests, once these have been carried out.</summary>
     public ReadOnlyMemory<byte> Replies => _replies.WrittenMemory;
 

@@ -39,9 +39,6 @@ internal sealed class RecentChanges
     /// <summary>True if the report of a write at this node may still be on its way.</summary>
     public bool AwaitsReport(Key key) => EntryOf(key).WrittenAt > _caughtUpTo;
 
-    /// <summary>True if the feed has reported a key since a moment.</summary>
-    public bool WasReported(Key key, long since) => EntryOf(key).ReportedAt > since;
-
     /// <summary>True if a key has changed since a moment, unless its latest state has the digest <paramref name="except"/>.</summary>
     public bool HasChanged(Key key, long since, ulong? except)
     {

@@ -34,11 +34,6 @@ internal sealed partial class RespConnection
             _claims.Clear();
         }
 
-        if (_plain.Count == 0)
-        {
-            _plain.TrackerMoment = connections.Tracker.Now;
-        }
-
         if (_claims.Clashes(command, request) || !_plain.TryAdd(batches, command, request, session, slow))
         {
             return false;

@@ -25,7 +25,9 @@ internal sealed partial class RespConnection
         connections.Tracker.NoteBegun(tracked);
         try
         {
-            return await (NeedsTransaction(command, request) ? RunAsTransactionAsync(request) : command.RunAsync(session, request));
+            return await (
+                NeedsTransaction(command, request) ? RunAsTransactionAsync(command, request) : command.RunAsync(session, request)
+            );
         }
         finally
         {
@@ -44,9 +46,17 @@ internal sealed partial class RespConnection
         && ValueRoom.IsSmall(request.Length)
         && session is { R: null, W: null, Keys.Level: >= ClusterLevel.OfBallots };
 
-    private async ValueTask<Reply> RunAsTransactionAsync(RespRequest request)
+    private async ValueTask<Reply> RunAsTransactionAsync(Command command, RespRequest request)
     {
         var reply = await session.Keys.RunAsync(new Job([request.Kept()]) { IsTransaction = true, Footprint = request.Tracked!.Footprint });
+
+        // A transaction has limits that the command does not have. A refused one has changed nothing.
+        if (reply is Reply.Error && !Errors.IsUnknown(reply))
+        {
+            request.Tracked.Footprint!.Clear();
+            return await command.RunAsync(session, request);
+        }
+
         return reply is Reply.Array([var only]) ? only : reply;
     }
 
@@ -62,7 +72,7 @@ internal sealed partial class RespConnection
         await ending;
         if (plain.KeysWritten() is { Count: > 0 } keys)
         {
-            await connections.Tracker.AfterWriteAsync(keys, plain.TrackerMoment);
+            await connections.Tracker.AfterWriteAsync(keys);
         }
     }
 }

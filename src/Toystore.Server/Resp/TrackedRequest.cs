@@ -144,7 +144,10 @@ internal sealed class TrackedRequest(Tracker tracker, RespSession session)
             };
             if (commands.Find(inner.Word(0)) is { IsAlone: false } wrapped && wrapped.Takes(inner.Count))
             {
-                Add(commands, wrapped, inner, isCached);
+                // A refused read must not register its keys. If the rights change and it runs after all, its keys count as unknown.
+                var isAllowed = session.Caller.Permit?.Judge(wrapped.Right.For(inner), inner, wrapped.KeysOf(inner)) is { IsThere: false };
+                _readsOtherKeys |= isCached && !isAllowed;
+                Add(commands, wrapped, inner, isCached && isAllowed);
             }
 
             return;

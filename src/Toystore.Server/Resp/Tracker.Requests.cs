@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Watching;
 
 namespace Toystore.Server.Resp;
@@ -8,9 +9,7 @@ namespace Toystore.Server.Resp;
 internal sealed partial class Tracker
 {
     private const int NoLoopKeysMax = 256; // of one request; each costs a quorum read
-
-    /// <summary>The present moment, for <see cref="AfterWriteAsync(IReadOnlyCollection{Key}, long, bool)"/>.</summary>
-    public long Now => _changes.Now;
+    private const int ReadsAtOnce = 8; // each brings the whole value
 
     /// <summary>Lets the feed catch up if earlier writes would be taken for changes during the request (rules 4 and 6).</summary>
     public async ValueTask PrepareAsync(TrackedRequest request)
@@ -32,7 +31,12 @@ internal sealed partial class Tracker
             }
         }
 
-        var states = await Task.WhenAll(own.Select(key => joined.ReadAsync(key).AsTask()));
+        var states = new List<Container?>();
+        foreach (var some in own.Chunk(ReadsAtOnce))
+        {
+            states.AddRange(await Task.WhenAll(some.Select(key => joined.ReadAsync(key).AsTask())));
+        }
+
         if (await CatchUpAsync() == CatchUp.Lagging)
         {
             return;
@@ -53,7 +57,7 @@ internal sealed partial class Tracker
     /// <summary>Notes that a request begins to run. A read with a large reply may run again.</summary>
     public void NoteBegun(TrackedRequest request)
     {
-        request.Began = Now;
+        request.Began = _changes.Now;
         NoteRunning(request, isRunning: true);
 
         // The flush goes first, and spares the clients a push for each key. Keys that they read meanwhile are registered as usual.
@@ -91,8 +95,7 @@ internal sealed partial class Tracker
     /// <summary>Completes when a write that has ended may be answered.</summary>
     public async ValueTask AfterWriteAsync(TrackedRequest request)
     {
-        var keys = request.KeysWritten;
-        await AfterWriteAsync(keys, request.Began, mustCatchUp: request.HasUnknownWrites || request.KeysRead.Any(keys.Contains));
+        await AfterWriteAsync(request.KeysWritten, request);
 
         // Another connection's pushes have no order with this reply, which may wait for its client to read.
         if (request.Tracking is { Target: not null })
@@ -101,9 +104,10 @@ internal sealed partial class Tracker
         }
     }
 
-    /// <summary>Completes when the clients at this node have been told of writes that began at a moment, and have ended (rule 3).</summary>
-    public async ValueTask AfterWriteAsync(IReadOnlyCollection<Key> keys, long began, bool mustCatchUp = false)
+    /// <summary>Completes when the clients at this node have been told of the keys of writes that have ended (rule 3).</summary>
+    public async ValueTask AfterWriteAsync(IReadOnlyCollection<Key> keys, TrackedRequest? request = null)
     {
+        var mustCatchUp = request is not null && (request.HasUnknownWrites || request.KeysRead.Any(keys.Contains));
         lock (_lock)
         {
             if (!mustCatchUp && keys.All(key => ClientsOf(key).Count == 0))
@@ -127,9 +131,13 @@ internal sealed partial class Tracker
         {
             lock (_lock)
             {
-                foreach (var key in keys.Where(key => joined.Keys.HasUnreported(key) || !(isComplete || _changes.WasReported(key, began))))
+                foreach (var key in keys)
                 {
-                    Report(key, digest: null);
+                    var isReported = isComplete || (request?.OwnWriteOf(key) is { } own && own.After == joined.Keys.ReportedDigestOf(key));
+                    if (!isReported || joined.Keys.HasUnreported(key))
+                    {
+                        Report(key, digest: null);
+                    }
                 }
             }
         }
@@ -148,7 +156,7 @@ internal sealed partial class Tracker
             var stale = new List<Key>();
             if (request.Session.Tracking is { } tracking)
             {
-                foreach (var key in request.KeysRead)
+                foreach (var key in request.KeysRead.Where(key => !tracking.Options.IsBroadcast || ClientsOf(key).Contains(tracking)))
                 {
                     // A transaction turns tracking on only after it has read its keys.
                     if (tracking != request.Tracking || _changes.HasChanged(key, request.Began, except: request.OwnWriteOf(key)?.After))
@@ -191,7 +199,7 @@ internal sealed partial class Tracker
 
     private async ValueTask<CatchUp> CatchUpAsync()
     {
-        var began = Now;
+        var began = _changes.Now;
         var result = Feed is { } joined ? await joined.CatchUpAsync() : CatchUp.Lagging;
         lock (_lock)
         {

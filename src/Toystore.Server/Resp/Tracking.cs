@@ -31,11 +31,8 @@ internal sealed class Tracking(RespSession session)
     /// <summary>The answer of <c>CLIENT CACHING</c> for the next command; null if there is none.</summary>
     public bool? Caches { get; private set; }
 
-    /// <summary>True if the keys of the next read are to be registered.</summary>
-    public bool TracksNextRead =>
-        Options.OptsIn ? Caches == true
-        : Options.OptsOut ? Caches != false
-        : !Options.IsBroadcast;
+    /// <summary>True if the client may cache the reply of its next read.</summary>
+    public bool TracksNextRead => Options.OptsIn ? Caches == true : !Options.OptsOut || Caches != false;
 
     /// <summary>True if the connection that was to get the invalidations has ended.</summary>
     public bool IsRedirectBroken => Target is { HasEnded: true } or { IsEnding: true };

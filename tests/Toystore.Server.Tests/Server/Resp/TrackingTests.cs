@@ -81,6 +81,23 @@ public sealed class TrackingTests : SingleNodeTests
         Assert.Equal("", await AllPushesAsync(client));
     }
 
+    [Theory]
+    [InlineData("ON")]
+    [InlineData("ON BCAST PREFIX n")]
+    public async Task A_value_that_changes_while_its_reply_waits_is_invalidated_after_the_reply(string options)
+    {
+        await using var client = Server.Connect(unreadBytesMax: 1000);
+        await AskAsync(client, $"SETRANGE large 200000 x; HELLO 3; CLIENT TRACKING {options}");
+        await client.SendAsync("GET large\r\nGET n\r\n");
+        await client.ArrivalAsync();
+        await PutAsync("n");
+        await Node.Feed!.CatchUpAsync();
+        await client.ReplyAsync();
+        var value = await client.ReplyAsync();
+        value = value == "[invalidate [n]]" ? await client.ReplyAsync() : value;
+        Assert.True(value == "7" || await PushesAsync(client) == "[invalidate [n]]", $"{value} stays in the cache");
+    }
+
     [Fact]
     public async Task A_broadcast_of_the_clients_own_write_has_one_push_for_each_prefix()
     {
