@@ -36,7 +36,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
     /// <exception cref="ArgumentNullException">The object is a string or an array, and null.</exception>
     public ReadOnlyMemory<byte> ToBytes(T value) =>
         !WritesRaw
-            ? JsonSerializer.SerializeToUtf8Bytes(value, type)
+            ? Serialize(value)
             : value switch
             {
                 string text => Encoding.UTF8.GetBytes(text),
@@ -111,6 +111,20 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
                 UnreadableBytes = bytes,
             };
         }
+    }
+
+    // A string that the converter leaves as it is stays raw. Earlier releases store it so, and members of sets are compared by their bytes.
+    private byte[] Serialize(T value)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        if (RawType is null || value is not string text || text.Trim() is "null" or ['"', ..])
+        {
+            return json;
+        }
+
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        return reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(text) ? Encoding.UTF8.GetBytes(text) : json;
     }
 
     private static T Raw(ReadOnlyMemory<byte> bytes) =>

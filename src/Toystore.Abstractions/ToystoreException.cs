@@ -133,7 +133,8 @@ public sealed class ToystoreException : Exception
             NotDoneReason.ReadOnly => ToystoreError.ReadOnly,
             NotDoneReason.TooManySiblings => ToystoreError.TooManySiblings,
             NotDoneReason.TooLarge => ToystoreError.TooLarge,
-            NotDoneReason.NotANumber or NotDoneReason.OutOfRange => ToystoreError.Invalid,
+            NotDoneReason.NotANumber => ToystoreError.WrongType,
+            NotDoneReason.OutOfRange => ToystoreError.Invalid,
             _ => throw new InvalidOperationException($"Unknown reason: {reason}."),
         };
 }

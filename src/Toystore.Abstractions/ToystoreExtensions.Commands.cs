@@ -19,6 +19,11 @@ public static partial class ToystoreExtensions
     )
     {
         var outcome = await store.ExecuteAsync(KeyCommand.Of("INCRBY", key, by), cancellationToken);
+        if (outcome is CommandOutcome.Invalid { Problem: "value is not an integer or out of range" } notANumber)
+        {
+            throw ToystoreException.Of(key, notANumber with { IsWrongType = true });
+        }
+
         if (outcome is not CommandOutcome.Invalid { IsNotOffered: true })
         {
             return ((CommandOutcome.Number)Require(key, outcome)).Value;

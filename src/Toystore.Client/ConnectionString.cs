@@ -19,7 +19,7 @@ internal static partial class ConnectionString
         var hasOneAddress = parts.Count(static part => part.Name is null) == 1;
         foreach (var (index, part) in parts.Index().SkipWhile(static each => !each.Item.IsUnquotedSecret).Skip(1))
         {
-            var isBareWord = part.Name is null && !part.Value.Contains(':', StringComparison.Ordinal);
+            var isBareWord = part.Name is null && !part.Value.AsSpan().ContainsAny(':', '.');
             if ((isBareWord && (!hasOneAddress || given.Nodes.Count > 0)) || !IsValid(part))
             {
                 throw new SettingsException(

@@ -14,12 +14,15 @@ namespace Toystore.Collections;
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, but its members are asynchronous.")]
 public sealed class ToystoreQueue<T> : TypedCollection<T>
 {
+    private const int BadItemsBeforePause = 10;
+
     // A request that may take an item is never cancelled, so a wait is made of short ones.
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(30);
 
+    private int _badItemsInARow;
     private volatile bool _lastPopFoundItem; // only a hint, which saves a busy worker the wait
 
     internal ToystoreQueue(IToystore store, Key key, ObjectFormat<T> format)
@@ -119,11 +122,18 @@ public sealed class ToystoreQueue<T> : TypedCollection<T>
     {
         try
         {
-            return ObjectOf(bytes);
+            var item = ObjectOf(bytes);
+            _badItemsInARow = 0;
+            return item;
         }
         catch (Exception problem) // converters and constructors may throw anything
         {
             var isRequeued = await TryRunAsync("RPUSH", [bytes], CancellationToken.None) is CommandOutcome.Number;
+            if (Interlocked.Increment(ref _badItemsInARow) > BadItemsBeforePause)
+            {
+                await Task.Delay(RetryPause, Time, CancellationToken.None); // a worker that logs and goes on must not spin
+            }
+
             var fate = isRequeued ? "It was moved to the end of the queue" : "It was removed, and putting it back may have failed";
             throw new ToystoreException(
                 $"An item of {Key} is not a {typeof(T).Name} in JSON. {fate}. UnreadableBytes has a copy.",

@@ -27,6 +27,7 @@ public sealed class ClientBuilderTests
     [Theory]
     [InlineData("a:1, b:2 ,password=t=", "http://a:1/, http://b:2/", null, "t=", null)]
     [InlineData("Password=s,a:1,USER=u", "http://a:1/", "u", null, "s")]
+    [InlineData("password=t,a.example,b.example", "http://a.example/, http://b.example/", null, "t", null)]
     [InlineData("a:1,ca=ca.pem,token=t", "https://a:1/", null, "t", null)]
     [InlineData("a:1,user=u,password= \" s,\"\"=t\" ,b:2", "http://a:1/, http://b:2/", "u", null, " s,\"=t")]
     [InlineData("password=\"t\"t,host", "http://host/", null, "\"t\"t", null)]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Storage;
@@ -9,6 +10,21 @@ namespace Toystore.Tests.Client;
 /// <content>Special arguments, limits, and data of the wrong type.</content>
 public abstract partial class TypedApiTests
 {
+    [Fact]
+    public async Task A_converter_that_leaves_a_string_unchanged_finds_the_members_that_were_stored_raw()
+    {
+        await Store.GetSet<string>("names").AddAsync("ann", Cancel);
+        var names = Store.WithJsonOptions(new JsonSerializerOptions { Converters = { new TrimmingConverter() } }).GetSet<string>("names");
+        Assert.True(await names.RemoveAsync("ann", Cancel));
+        string[] tricky = ["", "\"q\"", "17", "null"];
+        foreach (var name in tricky)
+        {
+            await names.AddAsync(name, Cancel);
+        }
+
+        Assert.Equal(tricky, (await names.AllAsync(Cancel).ToListAsync(Cancel)).Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public async Task A_converter_for_strings_applies_to_values_elements_and_messages()
     {
@@ -43,6 +59,7 @@ public abstract partial class TypedApiTests
         Assert.Equal([1, 2, 3], (await Store.WithStringsAsJson().GetAsync<byte[]>("k", Cancel))!);
         await Store.PutAsync("text", new Value("no JSON"u8.ToArray()), cancellationToken: Cancel);
         await AssertFailsAsync(ToystoreError.WrongType, "text", Store.GetAsync<JsonElement>("text", Cancel).AsTask());
+        await AssertFailsAsync(ToystoreError.WrongType, "text", Store.IncrementAsync("text", 1, Cancel).AsTask());
     }
 
     [Fact]
@@ -244,5 +261,14 @@ public abstract partial class TypedApiTests
         var problem = await Assert.ThrowsAsync<ToystoreException>(() => call);
         Assert.Equal((reason, key, false), (problem.Reason, $"{problem.Key}", problem.MayBeDone));
         Assert.Contains(key, problem.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class TrimmingConverter : JsonConverter<string>
+    {
+        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetString()!.Trim();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.Trim());
     }
 }
