@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Membership;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node;
