@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Toystore.Core.Bytes;
 
@@ -7,29 +6,25 @@ namespace Toystore.Core.Access;
 /// <summary>A compiled <see cref="Selector"/>.</summary>
 internal sealed class Grant
 {
-    private static readonly Right Select = Rights.Of("select");
-
     private readonly bool[] _rights = new bool[Rights.All.Count];
     private readonly List<(Right Right, string Word)> _firstArguments = []; // of commands that are allowed with these only
     private readonly Pattern[] _keys;
     private readonly Pattern[] _channels;
-    private bool _hasMinusSelect;
 
     /// <summary>
-    /// Compiles a selector, with the commands of its roles and without their patterns. <paramref name="roles"/> returns the first grant of
+    /// Compiles a selector, with the commands of its roles and without their patterns. <paramref name="roles"/> returns the grants of
     /// a role; null if there is none. A role that is limited to some databases adds nothing here, or its commands would reach the others.
     /// </summary>
-    public Grant(Selector selector, Func<string, Grant?> roles)
+    public Grant(Selector selector, Func<string, Grant[]?> roles)
     {
         (_keys, _channels) = PatternsOf(selector);
         foreach (var rule in selector.Commands)
         {
-            Apply(rule[1..], rule[0] == '+', name => roles(name) is { Allowed.IsAll: true } role ? role : null);
+            Apply(rule[1..], rule[0] == '+', name => roles(name) is [{ Allowed.IsAll: true } role, ..] ? role : null);
         }
 
         Allowed = selector.Databases;
-        Reachable = Allowed.Where(MaySwitchTo);
-        IsListed = HasReadCommand || !selector.Roles.Any(name => roles(name) is { Allowed.IsAll: false });
+        IsListed = HasReadCommand || selector.Roles.SelectMany(name => roles(name) ?? []).All(static grant => grant.Allowed.IsAll);
     }
 
     /// <summary>Creates the grant of a role as a user has it.</summary>
@@ -42,7 +37,6 @@ internal sealed class Grant
         var (keys, channels) = PatternsOf(more);
         (_keys, _channels) = ([.. role._keys, .. keys], [.. role._channels, .. channels]);
         role._rights.CopyTo(_rights, 0);
-        _hasMinusSelect = role._hasMinusSelect;
         _firstArguments.AddRange(role._firstArguments);
         foreach (var rule in later)
         {
@@ -57,18 +51,11 @@ internal sealed class Grant
         }
 
         Allowed = role.Allowed.Where(databases.Has);
-        Reachable = Allowed.Where(MaySwitchTo);
         IsListed = HasReadCommand;
     }
 
     /// <summary>The databases that the rules allow.</summary>
     public DatabaseSet Allowed { get; }
-
-    /// <summary>
-    /// The allowed databases that a key's prefix may lead to, as in HTTP. Redis has no rule about databases, and its operators confine a
-    /// user with <c>-select</c>, so that rule closes this way too.
-    /// </summary>
-    public DatabaseSet Reachable { get; }
 
     /// <summary>True if listings show the keys that may be read. False if the commands that read them belong to another grant.</summary>
     public bool IsListed { get; }
@@ -83,7 +70,7 @@ internal sealed class Grant
     private bool HasReadCommand => Rights.All.Any(right => Has(right) && right.Categories.Contains("read"));
 
     /// <summary>True if listings of a database show the keys that may be read.</summary>
-    public bool Lists(int database) => IsListed && Reachable.Has(database);
+    public bool Lists(int database) => IsListed && Allowed.Has(database);
 
     /// <summary>Returns the bytes with which the matches of each pattern for reading begin, if listings of a database show them.</summary>
     public IEnumerable<byte[]> ReadPrefixes(int database) =>
@@ -107,7 +94,7 @@ internal sealed class Grant
     }
 
     /// <summary>True if the use of a whole key is allowed, with the prefix of its database.</summary>
-    public bool HasKey(ReadOnlySpan<byte> key, KeyUse use) => Reachable.Has(Databases.Of(key)) && HasName(Databases.NameOf(key), use);
+    public bool HasKey(ReadOnlySpan<byte> key, KeyUse use) => Allowed.Has(Databases.Of(key)) && HasName(Databases.NameOf(key), use);
 
     /// <summary>True if one pattern matches the name of a key, and allows all of the use.</summary>
     public bool HasName(ReadOnlySpan<byte> name, KeyUse use)
@@ -146,12 +133,6 @@ internal sealed class Grant
             [.. selector.Channels.Select(static channel => new Pattern(channel, KeyUse.Both))]
         );
 
-    private bool MaySwitchTo(int database) =>
-        database == 0
-        || !_hasMinusSelect
-        || Has(Select)
-        || _firstArguments.Contains((Select, database.ToString(CultureInfo.InvariantCulture)));
-
     // A name that this release does not know allows nothing.
     private void Apply(string name, bool allows, Func<string, Grant?> roles)
     {
@@ -160,7 +141,6 @@ internal sealed class Grant
             var role = roles(name[1..]);
             Set(Rights.All.Where(right => role?._rights[right.Index] == true), allows: true);
             _firstArguments.AddRange(role?._firstArguments ?? []);
-            _hasMinusSelect |= role?._hasMinusSelect == true;
         }
         else if (name[0] == '@')
         {
@@ -169,7 +149,6 @@ internal sealed class Grant
         else if (Rights.Find(name) is { } right)
         {
             Set(WithSubcommands(right), allows);
-            _hasMinusSelect |= right == Select && !allows;
         }
         else if (allows && name.Split('|') is [var command, var argument] && Rights.Find(command) is { Subcommands: [] } only)
         {

@@ -47,7 +47,7 @@ internal sealed class Permit
         new(
             user.Name,
             [
-                .. user.Selectors.Select(selector => new Grant(selector, name => roles(name)?._grants[0])),
+                .. user.Selectors.Select(selector => new Grant(selector, name => roles(name)?._grants)),
                 .. user.Selectors.SelectMany(selector => selector.Roles.SelectMany(name => roles(name)?.TakenBy(selector, name) ?? [])),
             ]
         );
@@ -81,7 +81,7 @@ internal sealed class Permit
     }
 
     /// <summary>True if the right is given for whole keys of a database, whatever their names.</summary>
-    public bool MayIn(Right right, int database) => Array.Exists(_grants, grant => grant.Has(right) && grant.Reachable.Has(database));
+    public bool MayIn(Right right, int database) => Array.Exists(_grants, grant => grant.Has(right) && grant.Allowed.Has(database));
 
     /// <summary>True if the right is given for this use of all keys of all databases.</summary>
     public bool MayAll(Right right, KeyUse use) => DatabaseSet.All.Where(database => MayAll(right, use, database)).IsAll;

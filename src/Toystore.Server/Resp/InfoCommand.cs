@@ -87,9 +87,9 @@ internal sealed class InfoCommand(
 
     // Libraries send INFO whenever they connect, and monitors every few seconds. So only a request that names the section may scan keys.
     private async ValueTask<KeyCounts?> CountKeysAsync(RespSession session, HashSet<string> sections) =>
-        sections.Contains("keyspace") ? await keyspace.CountAllAsync(session)
-        : node is null ? null
-        : await ReadableKeys.CountAsync(node, session.Caller.Permit, CancellationToken.None);
+        sections.Contains("keyspace") || node is null
+            ? await keyspace.CountAllAsync(session)
+            : await ReadableKeys.CountAsync(node, session.Caller.Permit, CancellationToken.None);
 
     private async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {

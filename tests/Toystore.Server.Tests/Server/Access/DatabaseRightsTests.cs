@@ -124,7 +124,7 @@ public sealed class DatabaseRightsTests : IAsyncLifetime
     [InlineData("db=1", "GET /k", 403)]
     [InlineData("db=1", "GET /v1/keys/^k", 200)]
     [InlineData("db=0", "GET /v1/keys/^k", 403)]
-    [InlineData("-select", "GET /v1/keys/^k", 403)]
+    [InlineData("-select", "GET /v1/keys/^k", 200)]
     [InlineData("db=0", "PUT /v1/keys/^k", 403)]
     [InlineData("db=0", "DELETE /v1/keys/^k", 403)]
     [InlineData("db=0", "GET /v1/collections/^k", 403)]

@@ -104,9 +104,8 @@ public sealed class RulesTests
     [InlineData("~* +@all resetdbs", "resetdbs")]
     [InlineData("~* +@all db=1 (~* +get db=3)", "db=1,3")]
     [InlineData("~* +get", "alldbs")]
-    [InlineData("~* +@all -select", "db=0")]
-    [InlineData("~* +@all -select +select|4", "db=0,4")]
-    [InlineData("+%admin -select", "db=0")]
+    [InlineData("~* +@all -select", "alldbs")]
+    [InlineData("+%guest ~*", "db=6")]
     [InlineData("+%admin db=2", "db=2")]
     [InlineData("+%tenant ~*", "db=1,2")]
     [InlineData("+%tenant ~* db=2,3", "db=2")]
@@ -116,7 +115,7 @@ public sealed class RulesTests
     public void The_databases_of_a_user_and_of_its_role_both_limit_what_it_reads_and_lists(string rules, string databases)
     {
         var section = Keyed.Set("tenant", isRole: true, ["+%writer", "db=1,2"], 1).Set("owner", isRole: true, ["+%admin", "db=5"], 1);
-        section = section.Set("u", isRole: false, rules.Split(' '), 1);
+        section = section.Set("guest", isRole: true, ["(db=6 ~* +%writer)"], 1).Set("u", isRole: false, rules.Split(' '), 1);
         var permit = section.PermitOf(section.Find("u")!);
         Assert.Equal(databases, DatabaseSet.All.Where(database => permit.May(Rights.Of("get"), KeyIn(database), KeyUse.Read)).Rule);
         Assert.Equal(databases, DatabaseSet.All.Where(database => permit.Shows(KeyIn(database))).Rule);
