@@ -12,6 +12,8 @@ namespace Toystore.Commands;
 /// <param name="bytesMax">The memory of a full collection, in bytes.</param>
 internal sealed class CollectionLimit(long bytesMax)
 {
+    private const int PendingEntryBytes = Collection.BytesOfElement + 256; // with the names of its group and its consumer
+
     private Collection? _overfilled; // the full collection to which the running command has added an element
 
     private long ReserveBytes => bytesMax / 2;
@@ -30,7 +32,7 @@ internal sealed class CollectionLimit(long bytesMax)
         var excess = collection.Memory + after.Length - bytesMax;
         switch (collection.RoleOf(after))
         {
-            case ElementRole.Content when excess > Math.Min(collection.MemoryOfGroups, DeliveryReserveBytes):
+            case ElementRole.Content when excess > Math.Min(collection.MemoryOfGroups, DeliveryReserveBytes / 2):
                 _overfilled = _overfilled is null ? collection : throw Full();
                 break;
             case ElementRole.Pending when before is null:
@@ -63,8 +65,20 @@ internal sealed class CollectionLimit(long bytesMax)
         }
     }
 
-    /// <summary>Forgets the command that has ended.</summary>
-    public void Reset() => _overfilled = null;
+    /// <summary>Begins a command. Returns the state of the command that calls it, for <see cref="EndCommand"/>.</summary>
+    public Collection? BeginCommand()
+    {
+        var outer = _overfilled;
+        _overfilled = null;
+        return outer;
+    }
+
+    /// <summary>Ends a command.</summary>
+    public void EndCommand(Collection? outer) => _overfilled = outer;
+
+    /// <summary>Returns how many entries of a stream one read may deliver, so that their pending entries fit.</summary>
+    public long DeliveriesMax(Collection stream) =>
+        Math.Max(1, Math.Max(bytesMax - stream.Memory, DeliveryReserveBytes / 2) / PendingEntryBytes);
 
     private static long GrowthOf(Collection collection, IEnumerable<Change> changes) =>
         changes

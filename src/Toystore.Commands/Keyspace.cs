@@ -118,6 +118,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public Reply Run(Words request)
     {
         var mark = _journal.Count;
+        var outer = _collectionLimit.BeginCommand();
         try
         {
             CheckTime();
@@ -137,9 +138,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
         finally
         {
-            _collectionLimit.Reset();
+            _collectionLimit.EndCommand(outer);
         }
     }
+
+    /// <inheritdoc cref="CollectionLimit.DeliveriesMax"/>
+    public long DeliveriesMax(Collection stream) => _collectionLimit.DeliveriesMax(stream);
 
     /// <summary>Runs the commands of a transaction, and returns their replies; an error, with all undone, if it exceeds a limit.</summary>
     public Reply RunAll(IReadOnlyList<Words> requests)

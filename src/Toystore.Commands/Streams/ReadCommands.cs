@@ -109,7 +109,7 @@ internal static class ReadCommands
                     options,
                     nowMs
                 ),
-                (_, null) => OrNone(group.Stream, Deliver(group, request[options.Group + 1], options, options.Count, nowMs)),
+                (_, null) => OrNone(group.Stream, Deliver(keys, group, request[options.Group + 1], options, options.Count, nowMs)),
             };
             if (entries is not null)
             {
@@ -133,10 +133,20 @@ internal static class ReadCommands
         ?? throw new CommandException($"{GroupErrors.NoKeyOrGroup(request, key, group)} in XREADGROUP with GROUP option");
 
     // A known consumer writes nothing if nothing is new: a write would wake the other consumers that wait, and theirs this one.
-    private static List<Element> Deliver(ConsumerGroup group, ReadOnlyMemory<byte> consumer, ReadOptions options, long count, long nowMs)
+    private static List<Element> Deliver(
+        Keyspace keys,
+        ConsumerGroup group,
+        ReadOnlyMemory<byte> consumer,
+        ReadOptions options,
+        long count,
+        long nowMs
+    )
     {
         group.Meet(consumer, nowMs);
-        var entries = group.Stream.After(group.LastDeliveredId, count);
+        var entries = group.Stream.After(
+            group.LastDeliveredId,
+            options.IsAcknowledged ? count : Math.Min(count, keys.DeliveriesMax(group.Stream.Elements))
+        );
         if (entries.Count > 0)
         {
             var ids = entries.ConvertAll(StoredStream.IdOf);
@@ -183,7 +193,9 @@ internal static class ReadCommands
             group.See(consumer, nowMs);
         }
 
-        replies.AddRange(Deliver(group, consumer, options, options.Count - idle.Count, nowMs).Select(entry => Described(entry, 0, 0)));
+        replies.AddRange(
+            Deliver(keys, group, consumer, options, options.Count - idle.Count, nowMs).Select(entry => Described(entry, 0, 0))
+        );
         return replies.Count > 0 ? new Reply.Array(replies) : null;
 
         Reply Described(Element entry, long idleMs, long deliveries) =>
