@@ -147,7 +147,7 @@ public static class RecordFormat
             || record[0] != Kind
             || !LastWriteOfBytes.TryRead(record[payload], out var last, out digest)
             || last.MeetsCollection
-            || (last.FollowsValue && !last.IsVisible(now))
+            || (last.EarlierVisibleUntil > now.Milliseconds && !last.IsVisible(now))
         )
         {
             return false;

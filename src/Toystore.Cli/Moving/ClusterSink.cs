@@ -18,6 +18,7 @@ internal sealed class ClusterSink(IToystore store, TransferOptions options, Writ
 
     // As the last sibling, it hides the others from Redis clients just as a concurrent delete does.
     private static readonly Value Expired = new(default, null, DateTimeOffset.UnixEpoch.AddDays(1));
+    private static readonly ReadOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
     private readonly Outage _outage = new(options.Parallel);
@@ -28,6 +29,16 @@ internal sealed class ClusterSink(IToystore store, TransferOptions options, Writ
         if (!Databases.TryCreateKey(part.Database, (byte[])[.. _prefix, .. part.Name.Span], out var key))
         {
             return $"A key must have 1 to {Key.BytesMax - Databases.PrefixOf(part.Database).Length} bytes, including the prefix.";
+        }
+
+        if (
+            part is KeyPart.Values { AreHidden: true }
+            && await retries.GetAsync(store, key, LastWrite, cancellationToken)
+                is ReadOutcome.Found
+                    or ReadOutcome.Invalid { IsCollection: true }
+        )
+        {
+            return "The key is deleted in the source, and keeps the value that it has here.";
         }
 
         var failure = part switch

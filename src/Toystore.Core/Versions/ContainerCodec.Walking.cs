@@ -215,8 +215,8 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
     /// <summary>True for a last write if it, or a version before it, belongs to a collection or is a counter.</summary>
     internal bool MeetsCollection { get; init; }
 
-    /// <summary>True for a last write if a version before it is no tombstone.</summary>
-    internal bool FollowsValue { get; init; }
+    /// <summary>For a last write, the Unix time in milliseconds until which a version before it is visible; 0 if none is.</summary>
+    internal long EarlierVisibleUntil { get; init; }
 
     /// <summary>True if readers see the version at this time: it is no tombstone, and has not expired.</summary>
     public bool IsVisible(UnixTime now) => Kind != ValueKind.Tombstone && !(ExpiresAt is { } at && at <= now);
@@ -248,10 +248,11 @@ public struct LastWriteOfBytes : IContainerVisitor
     void IContainerVisitor.Live(in WalkedVersion version)
     {
         // Versions come in ascending order.
+        var visibleUntil = _last.Dot == default || _last.Kind == ValueKind.Tombstone ? 0 : _last.ExpiresAt?.Milliseconds ?? long.MaxValue;
         _last = version with
         {
             MeetsCollection = _last.MeetsCollection || version.Kind > ValueKind.Tombstone,
-            FollowsValue = _last.FollowsValue || (_last.Dot != default && _last.Kind != ValueKind.Tombstone),
+            EarlierVisibleUntil = Math.Max(_last.EarlierVisibleUntil, visibleUntil),
         };
         _digest ^= DotHash.Of(version.Dot);
     }

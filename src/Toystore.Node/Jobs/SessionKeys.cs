@@ -236,7 +236,13 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             return problem is null || problem == Errors.WrongType ? Reply.Zero : problem;
         }
 
-        // The sibling may instead have been written since the first read. The delete then counts as the earlier of the two.
+        // The sibling may instead have been written since the first read. The leader orders the delete with such atomic operations.
+        if (Level >= ClusterLevel.OfDatabaseRights && client is { R: null, W: null })
+        {
+            return await RunPartAsync(Words.Of("del", key));
+        }
+
+        // A leader of an earlier release would leave the sibling.
         var (written, failure) = await GetForWriteAsync(key);
         return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
     }

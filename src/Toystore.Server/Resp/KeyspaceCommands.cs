@@ -287,11 +287,16 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         return ErrorOf(listed);
     }
 
-    // A plain delete covers only the siblings of a string that its coordinator has. DEL reads first, which repairs a copy that lacks some.
-    private static async Task<Reply?> DeleteListedAsync(RespSession session, ListOutcome.Page page, int index) =>
-        page.Keys is ListedKeys keys && keys.Listed[index].Container is { Siblings.Length: > 1, Level: < ClusterLevel.OfCollections }
-            ? await session.Keys.DeleteAsync(page.Keys[index]) as Reply.Error
-            : await session.Keys.SetAsync(page.Keys[index], null);
+    // A plain delete covers only the siblings of a string that its coordinator has. A read repairs a copy that lacks some.
+    private static async Task<Reply?> DeleteListedAsync(RespSession session, ListOutcome.Page page, int index)
+    {
+        if (page.Keys is ListedKeys keys && keys.Listed[index].Container is { Siblings.Length: > 1, Level: < ClusterLevel.OfCollections })
+        {
+            await session.Keys.GetForWriteAsync(page.Keys[index]);
+        }
+
+        return await session.Keys.SetAsync(page.Keys[index], null);
+    }
 
     // Returns the keys of one database, and the counts of all if the owners have them at hand. Those that are still reading their disks
     // after a start have not, and the keys of all pages are counted then.
