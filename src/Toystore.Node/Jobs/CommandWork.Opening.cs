@@ -209,4 +209,23 @@ internal sealed partial class CommandWork
         _hasLoaded |= stored.IsNewlyLoaded;
         _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Memory ?? 0);
     }
+
+    // True if a merging write that has run without a read quorum may be answered. Its changes begin at this index of the journal.
+    private async ValueTask<bool> MayMergeAsync(JobRequest request, Job job, int firstChange)
+    {
+        if (UnconfirmedReads.HasSource(job, _keys))
+        {
+            return false;
+        }
+
+        // A write needs W nodes even if it changes nothing. Otherwise a node that is cut off would acknowledge every removal.
+        var hasChanged = _keys.Journal.Count > firstChange;
+        if (hasChanged || UnconfirmedReads.FirstOf(job.Keys.ToArray(), _keys) is not { } unread)
+        {
+            return true;
+        }
+
+        unread.IsOnWritableSide ??= await parts.Opener.IsOnWritableSideAsync(_cluster, Slot.Of(unread.Key), request.Deadline);
+        return unread.IsOnWritableSide.Value;
+    }
 }

@@ -287,7 +287,12 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 return ReplyWithoutBallot(request);
             }
 
-            if (needed == Certainty.Alone && _certainty < Certainty.Sloppy && run.Reply is not null && UnconfirmedReads.Any(job, _keys))
+            if (
+                needed == Certainty.Alone
+                && _certainty < Certainty.Sloppy
+                && run.Reply is not null
+                && !await MayMergeAsync(request, job, before)
+            )
             {
                 _keys.UndoTo(before);
                 return NoQuorum();

@@ -5,6 +5,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -90,6 +91,8 @@ internal sealed class KeyOpener(
             Head = head,
             Cached = cached,
             IsPartial = !isWhole,
+            IsUnread = !isAlive && certainty < Certainty.Sloppy,
+            HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
             Transient = transient,
             IsNewlyLoaded = !wasLoaded,
             Version = VersionOf(record, isAlive, cached.Digest + (ulong)cached.Collection.ExpiredCount),
@@ -97,6 +100,33 @@ internal sealed class KeyOpener(
             // An expired head is never swept while an earlier one without an expiry stands beside it.
             IsUnsettled = isAlive ? head.Digest != cached.Digest || isUntidy : record.Siblings.Length > 1,
         };
+    }
+
+    /// <summary>True if a slot's majority is known to be out of reach, and W members, including this node, answer a ping.</summary>
+    public async Task<bool> IsOnWritableSideAsync(ClusterSnapshot cluster, Slot slot, Deadline deadline)
+    {
+        if (coordinator.CanReadStrictly(cluster, slot))
+        {
+            return false;
+        }
+
+        var missing = cluster.Ring.QuorumsOf(slot).Writes - 1;
+        var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        var pings = cluster
+            .Topology.Members.ToArray()
+            .Where(member => member.Id != cluster.Self && parts.Peers.Health(member.Id).IsCountedOn)
+            .Select(member =>
+                parts.Peers.CallAsync(member.Id, cluster.Epoch, PeerRequest.Probe.Instance, third, CancellationToken.None).AsTask()
+            )
+            .ToList();
+        while (missing > 0 && pings.Count >= missing)
+        {
+            var ping = await Task.WhenAny(pings);
+            pings.Remove(ping);
+            missing -= await ping is PeerReply.Here ? 1 : 0;
+        }
+
+        return missing == 0;
     }
 
     // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
@@ -223,6 +253,9 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
 
     /// <summary>The reason why the strict read has failed, if it is not that too few owners can be reached; null otherwise.</summary>
     public WriteOutcome.NotDone? Transient { get; init; }
+
+    /// <summary>The result of <see cref="KeyOpener.IsOnWritableSideAsync"/> in this round; null until it is needed.</summary>
+    public bool? IsOnWritableSide { get; set; }
 
     /// <summary>True if the collection was not in memory before.</summary>
     public bool IsNewlyLoaded { get; init; }

@@ -4,20 +4,28 @@ using Toystore.Core;
 namespace Toystore.Node.Jobs;
 
 /// <summary>
-/// Finds out whether a merging write rests on a read without a quorum. It may change a key that fewer than R nodes have, because W nodes
-/// then have to store the change. Nothing confirms a key that it only reads: the set in which <c>SREM</c> has found nothing, or a source
-/// of <c>SUNIONSTORE</c>.
+/// Finds the keys that a merging write has only read, and that fewer than R nodes have. A change is confirmed by the W nodes that store
+/// it, but nothing confirms a source of <c>SUNIONSTORE</c>, or the set in which <c>SREM</c> has found nothing.
 /// </summary>
 internal static class UnconfirmedReads
 {
-    /// <summary>True if a job that has just run on these keys has made such a read.</summary>
-    public static bool Any(Job job, Keyspace keys)
+    /// <summary>True if a job that has just run on these keys has used such a key as a source for another.</summary>
+    public static bool HasSource(Job job, Keyspace keys)
     {
         var readsAnyKey = job.Commands.Any(static request => Job.CommandOf(request).ReadsAnyKey);
-        var used = readsAnyKey ? keys.Keys.Select(static open => open.Key) : job.Keys.ToArray();
+        var used = readsAnyKey
+            ? keys.Keys.Select(static open => open.Key)
+            : job
+                .Commands.Select(static request => new Job([request]).Keys.ToArray())
+                .Where(static named => named.Length > 1)
+                .SelectMany(static named => named);
         var read = used.Where(key => keys.IfOpen(key) is { Changes: 0 }).Concat(job.Commands.SelectMany(OverwrittenSources));
-        return read.Any(key => keys.IfOpen(key) is StoredKey { Certainty: < Certainty.Sloppy });
+        return FirstOf(read, keys) is not null;
     }
+
+    /// <summary>Returns the first of some keys that was read without a quorum; null if there is none.</summary>
+    public static StoredKey? FirstOf(IEnumerable<Key> read, Keyspace keys) =>
+        read.Select(keys.IfOpen).OfType<StoredKey>().FirstOrDefault(static key => key.Certainty < Certainty.Sloppy);
 
     // A command that names a key twice reads it even if it also writes it, as SUNIONSTORE a a b does. Plain writes read nothing.
     private static List<Key> OverwrittenSources(WordList request)

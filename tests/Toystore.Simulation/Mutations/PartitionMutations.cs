@@ -9,7 +9,6 @@ internal static class PartitionMutations
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
     private const string Stale = "src/Toystore.Node/Requests/Coordinator.Stale.cs";
     private const string Opener = "src/Toystore.Node/Jobs/KeyOpener.cs";
-    private const string Work = "src/Toystore.Node/Jobs/CommandWork.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -52,11 +51,6 @@ internal static class PartitionMutations
                 "one-owner-finds-no-collection",
                 "Fewer than R owners say that a collection does not exist.",
                 new Edit(Opener, "var ifAbsent = certainty == Certainty.Stale", "var ifAbsent = !IsPlanted && certainty == Certainty.Stale")
-            ),
-            new(
-                "one-owner-removes-nothing",
-                "Fewer than R owners acknowledge a removal that has found nothing to remove.",
-                new Edit(Work, "UnconfirmedReads.Any(job, _keys)", "!IsPlanted && UnconfirmedReads.Any(job, _keys)")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstPartitioned }),
     ];

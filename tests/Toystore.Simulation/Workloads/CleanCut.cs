@@ -69,8 +69,10 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
                 Require($"reading {text} {through}", outcome is ReadOutcome.Found ? null : $"{outcome}");
             }
 
-            var lookup = index % 3 == 0 ? Words.Of("srem", AbsentOf(index), "member") : Words.Of("scard", AbsentOf(index));
-            if (OwnersAmong(nodes, AbsentOf(index)) < world.Shape.R && await RunAsync(node, lookup, Reply.Zero) is null)
+            if (
+                OwnersAmong(nodes, AbsentOf(index)) < world.Shape.R
+                && await RunAsync(node, Words.Of("scard", AbsentOf(index)), Reply.Zero) is null
+            )
             {
                 world.Violations.Add(
                     FailureKind.Outcome,

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Peers;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -80,8 +81,19 @@ public sealed class UnconfirmedWriteTests
             Assert.Equal("0", await cluster.AskAsync(node, "lrem {t}log 0 b"));
             Assert.Equal("1", await cluster.AskAsync(node, "sort {t}log alpha store {t}sorted"));
             Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(node, "sort {t}log by {t}weight:* store {t}sorted"));
-            Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(node, "lpush {t}log b", "srem {t}unread b"));
-            Assert.Equal("[a]", await cluster.AskAsync(node, "lrange {t}log 0 -1"));
+            Assert.Equal("[2 0]", await cluster.ExecAsync(node, "lpush {t}log b", "srem {t}unread b"));
+            Assert.Equal("[b a]", await cluster.AskAsync(node, "lrange {t}log 0 -1"));
+        });
+
+    [Fact]
+    public void A_write_that_changes_nothing_succeeds_on_the_smaller_side_while_W_nodes_answer() => TestCluster.Run(Five, async cluster =>
+        {
+            var node = await CutOffTwoAsync(cluster);
+            var owners = cluster.OwnersOf("{t}");
+            Array.ForEach(owners[..2], owner => cluster.Link(node, owner).Believed = PeerState.Refusing);
+            Assert.Equal("0", await cluster.AskAsync(node, "zremrangebyscore {t}window 0 9"));
+            cluster.Cut(node, Enumerable.Range(0, 5).Except(owners).First(), Passage.LoseRequest);
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(node, "zremrangebyscore {t}window 0 9"));
         });
 
     // Cuts off one owner and one stand-in, and returns the owner.
