@@ -347,25 +347,17 @@ internal sealed partial class RespConnection(
 
     private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
     {
-        var pending = new PendingReply(CountAsync(command, running))
-        {
-            Tracked = request.Tracked,
-            IsSilent = isSilent,
-            IsCounted = IsJob(command),
-        };
-        return QueueAsync(
+        var tracked = request.Tracked; // EndAsync may dispose of the request
+        var pending =
             request.HasRoom && command is not { Writes: false }
-                ? pending with
-                {
-                    Reply = EndAsync(command, request, began, pending.Reply),
-                }
-                : pending with
+                ? new PendingReply(EndAsync(command, request, began, CountAsync(command, running)))
+                : new PendingReply(CountAsync(command, running))
                 {
                     Command = command,
                     Request = request,
                     Began = began,
-                }
-        );
+                };
+        return QueueAsync(pending with { Tracked = tracked, IsSilent = isSilent, IsCounted = IsJob(command) });
     }
 
     private ValueTask QueueAsync(PendingReply pending)

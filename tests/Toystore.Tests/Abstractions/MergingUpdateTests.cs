@@ -150,10 +150,19 @@ public sealed class MergingUpdateTests
     public void A_failure_has_a_reason_and_a_key_and_gives_its_advice_once() => TestCluster.Run(Five, async cluster =>
         {
             cluster.Part(0);
-            await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].GetStringAsync("cart").AsTask());
+            await Assert.ThrowsAsync<ToystoreException>(() =>
+                cluster[0].GetStringAsync("cart", cancellationToken: CancellationToken.None).AsTask()
+            );
             await cluster.PassAsync(20_000);
-            var write = await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].SetAsync("cart", "eggs").AsTask());
-            var listing = await Assert.ThrowsAsync<ToystoreException>(() => cluster[0].KeysAsync().ToListAsync().AsTask());
+            var write = await Assert.ThrowsAsync<ToystoreException>(() =>
+                cluster[0].SetAsync("cart", "eggs", cancellationToken: CancellationToken.None).AsTask()
+            );
+            var listing = await Assert.ThrowsAsync<ToystoreException>(() =>
+                cluster[0]
+                    .KeysAsync(cancellationToken: CancellationToken.None)
+                    .ToListAsync(cancellationToken: CancellationToken.None)
+                    .AsTask()
+            );
             Assert.Equal(("cart", false), ($"{write.Key}", listing.Key.HasValue));
             Assert.All([write, listing], static problem =>
                 Assert.Equal((ToystoreError.Unavailable, 1), (problem.Reason, problem.Message.AsSpan().Count("Try again")))

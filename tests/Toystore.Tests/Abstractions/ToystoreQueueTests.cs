@@ -31,7 +31,9 @@ public sealed class ToystoreQueueTests
             var queue = new Failing(new InMemoryToystore(cluster.Time)) { Failure = Lost }.GetQueue<int>("jobs");
             foreach (var wait in new[] { TimeSpan.FromSeconds(3), Timeout.InfiniteTimeSpan })
             {
-                var problem = await Assert.ThrowsAsync<ToystoreException>(() => queue.TryDequeueAsync(wait).AsTask());
+                var problem = await Assert.ThrowsAsync<ToystoreException>(() =>
+                    queue.TryDequeueAsync(wait, cancellationToken: CancellationToken.None).AsTask()
+                );
                 Assert.Equal((ToystoreError.Unavailable, false), (problem.Reason, problem.MayBeDone));
             }
         });
@@ -46,12 +48,20 @@ public sealed class ToystoreQueueTests
             store.AnswerUnknown();
             Assert.Equal(
                 ToystoreError.OutcomeUnknown,
-                (await Assert.ThrowsAsync<ToystoreException>(() => queue.DequeueAsync().AsTask())).Reason
+                (
+                    await Assert.ThrowsAsync<ToystoreException>(() =>
+                        queue.DequeueAsync(cancellationToken: CancellationToken.None).AsTask()
+                    )
+                ).Reason
             );
             store.IsAvailable = false;
             Assert.Equal(
                 ToystoreError.Unavailable,
-                (await Assert.ThrowsAsync<ToystoreException>(() => queue.DequeueAsync().AsTask())).Reason
+                (
+                    await Assert.ThrowsAsync<ToystoreException>(() =>
+                        queue.DequeueAsync(cancellationToken: CancellationToken.None).AsTask()
+                    )
+                ).Reason
             );
         });
 
@@ -73,7 +83,9 @@ public sealed class ToystoreQueueTests
             var store = new InMemoryToystore(cluster.Time);
             await store.GetQueue<string>("jobs").EnqueueAsync("seven");
             var queue = new Failing(store) { Only = "RPUSH", Failure = Refused }.GetQueue<int>("jobs");
-            var problem = await Assert.ThrowsAsync<ToystoreException>(() => queue.DequeueAsync().AsTask());
+            var problem = await Assert.ThrowsAsync<ToystoreException>(() =>
+                queue.DequeueAsync(cancellationToken: CancellationToken.None).AsTask()
+            );
             Assert.True(problem.MayBeDone);
             Assert.Equal("seven"u8, problem.UnreadableBytes.Span);
         });

@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Watching;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
