@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging.Testing;
 using Toystore.Server.Resp;
 
 namespace Toystore.Tests.Server.Resp;
