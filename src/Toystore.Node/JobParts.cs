@@ -55,7 +55,10 @@ internal sealed class JobParts
             copies.Votes,
             copies.Known,
             new Voter(parts, copies.Votes, copies.Known, copies.Marks, copies.Floors.Loaded)
-        );
+        )
+        {
+            Events = new LeaderEvents(seams.Log, seams.Time),
+        };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader));
         VoteUpkeep = new VoteUpkeep(copies.Votes, Commands.RecoverAsync, seams.Time);

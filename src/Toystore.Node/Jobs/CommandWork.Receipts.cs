@@ -61,6 +61,7 @@ internal sealed partial class CommandWork
     // whole, so its replies are left out.
     private int PlanReceipts(List<PlannedWrite> writes)
     {
+        Invariant.Require(IsVoted || SkipsVote, "a receipt is stored atomically with its batch (rule 14)");
         var (count, isOneSet) = (0, CountOfSet(writes, 0, out _) == writes.Count);
         foreach (var open in _receipts.Values.Where(static open => open.Changed is not null))
         {

@@ -128,6 +128,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         var (calls, number) = (new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, [])), parts.Log.NextNumber());
         foreach (var each in slots)
         {
+            Invariant.Require(cluster.Owns(each.Slot), "only an owner takes a ballot (rule 1)");
             each.Ballot = new SlotBallot(cluster.Topology.SinceOf(each.Slot), number, parts.Coordination.Random.Next());
             each.FirstCall = calls.AddForOwners(
                 new SlotQuestion(each.Slot, new SlotVote(each.Ballot, 0, null)) { Released = each.Released }
@@ -188,6 +189,10 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             slot.Claim = new SlotLead(slot.Slot, slot.Ballot, found);
             parts.Log.NoteLeader(slot.Slot, leader);
             parts.Metrics.CountElection(isTakeover: found != default);
+            if (found != default)
+            {
+                parts.Events.NoteTakeover(slot.Slot, leader);
+            }
         }
         else if (reason != VoteVerdict.Outvoted)
         {

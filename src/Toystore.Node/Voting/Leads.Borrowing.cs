@@ -44,6 +44,11 @@ internal sealed partial class Leads
     /// <summary>Gives a borrowed slot back. Only for the work of the hub's queue, once that is done with the slot's keys.</summary>
     public void Return(Slot slot)
     {
+        if (queues.IsBorrowed(slot))
+        {
+            parts.Events.NoteReturn(slot);
+        }
+
         Interlocked.Exchange(ref All[slot.Index], null)?.End();
         queues.Return(slot);
     }
@@ -104,6 +109,10 @@ internal sealed partial class Leads
                 {
                     Interlocked.Exchange(ref All[slot.Index], loan.Lead)?.End();
                     claims[slot] = loan;
+                    if (loan.Lead is not null)
+                    {
+                        parts.Events.NoteLoan(slot);
+                    }
                 }
             }
         }

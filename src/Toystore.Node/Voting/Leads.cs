@@ -191,6 +191,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         if (plan.Length > 0)
         {
             parts.Metrics.CountRecovery();
+            parts.Events.NoteRecovery(lead.Slot);
         }
 
         return proposal;
@@ -204,6 +205,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     // Rule 6: takes new ballots in the slots of a proposal that has failed. Their recovery completes it, or shows that it is void.
     private async Task<ProposalFate> SettleAsync(Proposal proposal)
     {
+        Invariant.Require(proposal.Parts.TrueForAll(static part => part.Lead.HasEnded), "a failed proposal ends its ballots (rule 6)");
         var slots = proposal.Parts.ConvertAll(static part => part.Slot);
         while (true)
         {

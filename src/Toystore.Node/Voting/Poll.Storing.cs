@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
@@ -39,6 +40,7 @@ internal sealed partial class Poll
     {
         foreach (var part in proposal.Parts)
         {
+            Invariant.Require(StateOf(votes, part) == WriteState.Done, "no record enters a copy before it is chosen (rule 2)");
             var (whole, bare) = (default(SlotQuestion), default(SlotQuestion));
             var (vote, first) = (part.FirstCall, int.MaxValue);
             foreach (var owner in cluster.Ring.AllOwners(part.Slot))
@@ -101,6 +103,7 @@ internal sealed partial class Poll
         {
             if (proposal.IsVoted)
             {
+                Invariant.Require(!part.Lead.IsIdle, "a proposal occupies its slot until it is stored (rule 3)");
                 Announce(part);
                 part.Lead.Finish(proposal.Name);
             }

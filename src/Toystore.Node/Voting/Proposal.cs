@@ -56,7 +56,11 @@ internal sealed class Proposal(Deadline deadline)
     public ICommitListener Listener { get; set; } = null!;
 
     /// <summary>Adds a slot. <paramref name="digests"/>: the records that were read from this node's copies alone.</summary>
-    public void Add(SlotLead lead, KeyDigest[]? digests = null) => Parts.Add(new ProposalPart(lead) { Digests = digests ?? [] });
+    public void Add(SlotLead lead, KeyDigest[]? digests = null)
+    {
+        Invariant.Require(IsRecovery || lead.IsRecovered, "a leader recovers its slot before it runs anything (rule 4)");
+        Parts.Add(new ProposalPart(lead) { Digests = digests ?? [] });
+    }
 
     /// <summary>
     /// Gives the writes of a set their dots, and adds them to the parts of their slots. Returns the last of them, or the first refusal.
@@ -76,7 +80,9 @@ internal sealed class Proposal(Deadline deadline)
             }
 
             set.Dots[index] = draft.Newest;
-            (bySlot?[place.Slot] ?? Parts[0]).Add(place.Key, draft.Result, draft.Newest.Time);
+            var target = bySlot?[place.Slot] ?? Parts[0];
+            Invariant.Require(target.Slot == place.Slot, "a vote has only the records of its own slot (rule 8)");
+            target.Add(place.Key, draft.Result, draft.Newest.Time);
             NeedsRoom |=
                 write.Value is not null
                 && !(write.Kind == ValueKind.Collection && !write.Seen.Entries.IsEmpty)
@@ -100,6 +106,7 @@ internal sealed class Proposal(Deadline deadline)
     /// </summary>
     public void Absorb(Proposal other)
     {
+        Invariant.Require(Parts.Count == 1 && other.Parts.Count == 1, "only writes of one slot share a proposal (rule 13)");
         Parts[0].Absorb(other.Parts[0]);
         (Name, IsVoted, NeedsRoom) = (Math.Max(Name, other.Name), IsVoted || other.IsVoted, NeedsRoom || other.NeedsRoom);
         W = other.W > (W ?? 0) ? other.W : W;

@@ -17,6 +17,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>The counters of elections and recoveries.</summary>
     public VotingMetrics Metrics { get; } = new();
 
+    /// <summary>The log of changes of leadership.</summary>
+    public required LeaderEvents Events { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Time => Coordination.Time;
 

@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+using Toystore.Core;
+
+namespace Toystore.Node.Voting;
+
+internal static partial class Log
+{
+    [LoggerMessage(2100, LogLevel.Information, "{Leader} takes over slot {Slot} under a new ballot (takeovers since startup: {Count})")]
+    public static partial void TookOver(this ILogger logger, NodeId leader, int slot, long count);
+
+    [LoggerMessage(
+        2101,
+        LogLevel.Information,
+        "Recovering an interrupted atomic operation in slot {Slot} (recoveries since startup: {Count})"
+    )]
+    public static partial void Recovering(this ILogger logger, int slot, long count);
+
+    [LoggerMessage(
+        2102,
+        LogLevel.Information,
+        "This node may have lost votes, so the owners now refuse ballots up to {Fence} (fences since startup: {Count})"
+    )]
+    public static partial void Fenced(this ILogger logger, ulong fence, long count);
+
+    [LoggerMessage(2103, LogLevel.Information, "This node borrowed slot {Slot} as the hub (slots borrowed since startup: {Count})")]
+    public static partial void BorrowedSlot(this ILogger logger, int slot, long count);
+
+    [LoggerMessage(2104, LogLevel.Information, "This node gave up the borrowed slot {Slot} (slots given up since startup: {Count})")]
+    public static partial void ReturnedSlot(this ILogger logger, int slot, long count);
+}
