@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Voting;

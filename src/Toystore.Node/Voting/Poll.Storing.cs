@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
@@ -40,7 +39,7 @@ internal sealed partial class Poll
     {
         foreach (var part in proposal.Parts)
         {
-            Invariant.Require(StateOf(votes, part) == WriteState.Done, "no record enters a copy before it is chosen (rule 2)");
+            Invariant.Require(TallyOf(votes, part).HasQuorum, "no record enters a copy before it is chosen (rule 2)");
             var (whole, bare) = (default(SlotQuestion), default(SlotQuestion));
             var (vote, first) = (part.FirstCall, int.MaxValue);
             foreach (var owner in cluster.Ring.AllOwners(part.Slot))
@@ -59,21 +58,22 @@ internal sealed partial class Poll
     // Returns false if the proposal has to wait for more answers.
     private bool TryAnswer(SlotCalls calls, Proposal proposal, bool mayWait)
     {
-        var asked = StateOf(calls, proposal, proposal.W);
-        var usual = proposal.W is null ? asked : StateOf(calls, proposal);
-        if (mayWait && (asked == WriteState.Pending || usual == WriteState.Pending))
+        // The protocol needs only a quorum, but the client may have asked for a higher W.
+        var tally = TallyOf(calls, proposal);
+        var asked = proposal.W is null ? tally : TallyOf(calls, proposal, w: proposal.W);
+        var step = tally.AfterStoring(mayWait);
+        if (step == ProposalStep.Wait || asked.AfterStoring(mayWait) == ProposalStep.Wait)
         {
             return false;
         }
 
-        var first = proposal.Parts[0];
-        if (usual == WriteState.Done)
+        if (step == ProposalStep.Stored)
         {
-            var stored = calls.Tally(first.FirstCall, OwnersOf(first)).Agreed.Count;
+            var stored = asked.Copies;
             Finish(
                 calls,
                 proposal,
-                asked == WriteState.Done
+                asked.AfterStoring(mayWait) == ProposalStep.Stored
                     ? new WriteOutcome.Done(default, stored, proposal.Durability)
                     : new WriteOutcome.Unknown(
                         proposal.W!.Value,
@@ -85,9 +85,9 @@ internal sealed partial class Poll
         }
 
         proposal.Parts.ForEach(static part => part.Lead.End());
-        if (proposal.IsRecovery)
+        if (step == ProposalStep.Refused)
         {
-            End(proposal, VotingParts.RefusalOf(ReasonOf(calls, proposal)));
+            End(proposal, VotingParts.RefusalOf(tally.Reason));
         }
         else
         {
@@ -109,7 +109,7 @@ internal sealed partial class Poll
             }
 
             // An owner that has promised a rival would take no part until the next ballot.
-            if (Has(calls, part, VoteVerdict.Outvoted) && !proposal.IsRecovery)
+            if (TallyOf(calls, part).Has(VoteVerdict.Outvoted) && !proposal.IsRecovery)
             {
                 part.Lead.End();
             }
@@ -140,7 +140,7 @@ internal sealed partial class Poll
         foreach (var part in proposal.Parts)
         {
             var call = part.FirstCall;
-            foreach (var owner in StateOf(calls, part) == WriteState.Done ? cluster.Ring.AllOwners(part.Slot) : [])
+            foreach (var owner in TallyOf(calls, part).HasQuorum ? cluster.Ring.AllOwners(part.Slot) : [])
             {
                 var verdict = calls[call++]?.Verdict;
                 if (verdict is not (VoteVerdict.Yes or VoteVerdict.Refilling) && VotingParts.IsOther(cluster, owner))

@@ -1,4 +1,4 @@
-using Toystore.Core.Quorum;
+using System.Diagnostics;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
@@ -151,7 +151,7 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
                 }
 
                 List<Proposal>? chosen = null;
-                _open.RemoveAll(proposal => TryDecide(calls, proposal, held, !areOver && now < proposal.Due.Timestamp, ref chosen));
+                _open.RemoveAll(proposal => TryAdvance(calls, proposal, held, !areOver && now < proposal.Due.Timestamp, ref chosen));
                 if (chosen is not null)
                 {
                     _ = StoreAsync(calls, chosen);
@@ -180,11 +180,11 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
         var due = Deadline.After(growing.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
         calls.Send(due);
         await calls.UntilAsync(due, () =>
-            growing.TrueForAll(proposal => proposal.Parts.TrueForAll(part => StateOf(calls, part) != WriteState.Pending))
+            growing.TrueForAll(proposal => proposal.Parts.TrueForAll(part => !TallyOf(calls, part).IsPending))
         );
         foreach (
             var proposal in growing.Where(proposal =>
-                proposal.Parts.Exists(part => StateOf(calls, part) != WriteState.Done && Has(calls, part, VoteVerdict.Full))
+                proposal.Parts.Exists(part => TallyOf(calls, part) is { HasQuorum: false } tally && tally.Has(VoteVerdict.Full))
             )
         )
         {
@@ -216,7 +216,10 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
                 }
 
                 part.FirstCall = first;
-                _ = isHeld && (held ??= []).Add(part);
+                if (isHeld)
+                {
+                    (held ??= []).Add(part);
+                }
             }
         }
 
@@ -225,8 +228,9 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
 
     private bool TryRelease(SlotCalls calls, ProposalPart part)
     {
-        var mayVote = calls.Tally(part.FirstCall, OwnersOf(part)).Agreed.Count > 0 && !part.Lead.HasEnded;
-        if (mayVote && StateOf(calls, part) == WriteState.Pending)
+        var tally = TallyOf(calls, part);
+        var mayVote = tally.Agreed > 0 && !part.Lead.HasEnded;
+        if (mayVote && tally.IsPending)
         {
             calls.Release(part.FirstCall + cluster.PositionOfSelf(part.Slot));
         }
@@ -234,84 +238,63 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
         return mayVote;
     }
 
-    private int OwnersOf(ProposalPart part) => cluster.Ring.AllOwners(part.Slot).Length;
-
-    private WriteState StateOf(SlotCalls calls, ProposalPart part, int? w = null)
+    private SlotTally TallyOf(SlotCalls calls, ProposalPart part, int? w = null)
     {
-        var (needed, (agreed, awaited)) = (VotingParts.VotesNeeded(cluster, part.Slot, w), calls.Tally(part.FirstCall, OwnersOf(part)));
-        return needed.Missing(agreed) == 0 ? WriteState.Done
-            : needed.Missing(agreed | awaited) == 0 ? WriteState.Pending
-            : WriteState.NotDone;
+        var tally = new SlotTally(VotingParts.VotesNeeded(cluster, part.Slot, w).Begin());
+        var owners = cluster.Ring.AllOwners(part.Slot).Length;
+        for (var owner = 0; owner < owners; owner++)
+        {
+            tally.Add(owner, calls[part.FirstCall + owner]?.Verdict);
+        }
+
+        return tally;
     }
 
-    private WriteState StateOf(SlotCalls calls, Proposal proposal, int? w = null)
+    private ProposalTally TallyOf(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held = null, int? w = null)
     {
-        var all = WriteState.Done;
+        var tally = new ProposalTally(proposal.IsVoted, proposal.HasRecords, proposal.IsRecovery);
         foreach (var part in proposal.Parts)
         {
-            var state = StateOf(calls, part, w);
-            all = state == WriteState.Done || all == WriteState.NotDone ? all : state;
+            tally.Add(TallyOf(calls, part, w), isOwnVoteHeld: held?.Contains(part) == true);
         }
 
-        return all;
+        return tally;
     }
 
-    private bool Has(SlotCalls calls, ProposalPart part, VoteVerdict? verdict)
+    // Takes the step that the votes call for. Returns false if the proposal has to wait for more of them.
+    private bool TryAdvance(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, ref List<Proposal>? chosen)
     {
-        for (var number = part.FirstCall; number < part.FirstCall + OwnersOf(part); number++)
+        var tally = TallyOf(calls, proposal, held);
+        switch (tally.AfterVoting(mayWait))
         {
-            if (calls[number]?.Verdict == verdict)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    // Returns false if the proposal has to wait for more answers.
-    private bool TryDecide(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, ref List<Proposal>? chosen)
-    {
-        var state = StateOf(calls, proposal);
-        if (state == WriteState.Done)
-        {
-            if (proposal.HasRecords)
-            {
+            case ProposalStep.Wait:
+                return false;
+            case ProposalStep.Chosen:
                 (chosen ??= []).Add(proposal);
-            }
-            else
-            {
-                Finish(
-                    calls,
-                    proposal,
-                    new WriteOutcome.Done(
-                        default,
-                        calls.Tally(proposal.Parts[0].FirstCall, OwnersOf(proposal.Parts[0])).Agreed.Count,
-                        proposal.Durability
-                    )
-                );
-            }
-
-            return true;
+                return true;
+            case ProposalStep.Stored:
+                Finish(calls, proposal, new WriteOutcome.Done(default, tally.Copies, proposal.Durability));
+                return true;
+            case ProposalStep.Refused:
+                Abandon(proposal, tally, held);
+                End(proposal, RefusalOf(tally));
+                return true;
+            case ProposalStep.Recover:
+                Abandon(proposal, tally, held);
+                _ = SettleAsync(proposal, RefusalOf(tally));
+                return true;
+            default:
+                throw new UnreachableException();
         }
-
-        return TryFail(calls, proposal, held, mayWait, state);
     }
 
-    private bool TryFail(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, WriteState state)
-    {
-        // A proposal can never be chosen if one of its slots has no vote for it. The last answers are worth waiting for to learn that.
-        var unvoted = proposal.Parts.FindAll(part => !Has(calls, part, VoteVerdict.Yes) && !Has(calls, part, VoteVerdict.Unsure));
-        var refused = unvoted.FindAll(part =>
-            calls.Tally(part.FirstCall, OwnersOf(part)).Awaited.Count == (held?.Contains(part) == true ? 1 : 0)
-        );
-        if (mayWait && refused.Count == 0 && (state == WriteState.Pending || (proposal.IsVoted && unvoted.Count > 0)))
-        {
-            return false;
-        }
+    private static WriteOutcome.NotDone? RefusalOf(in ProposalTally tally) =>
+        tally.MayRunAgain ? null : VotingParts.RefusalOf(tally.Reason);
 
-        var (verdict, hasNoVote) = (ReasonOf(calls, proposal), refused.Count == proposal.Parts.Count);
-        if (verdict == VoteVerdict.Full)
+    // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.
+    private void Abandon(Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)
+    {
+        if (tally.Reason == VoteVerdict.Full)
         {
             parts.Coordinator.NoteFullDisks();
         }
@@ -320,11 +303,7 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
         {
             held?.Remove(part);
             part.Lead.MustRead = part.Digests.Length > 0;
-            if (
-                proposal.IsRecovery
-                || (proposal.IsVoted && !hasNoVote)
-                || verdict is VoteVerdict.Outvoted or VoteVerdict.Overtaken or VoteVerdict.Refilling or >= VoteVerdict.Unreachable
-            )
+            if (tally.EndsBallots)
             {
                 part.Lead.End();
             }
@@ -333,36 +312,6 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
                 part.Lead.Withdraw();
             }
         }
-
-        var mayRunAgain = verdict is VoteVerdict.Outvoted or VoteVerdict.Overtaken or VoteVerdict.Differs or VoteVerdict.TooLow;
-        var refusal = mayRunAgain ? null : VotingParts.RefusalOf(verdict);
-
-        // A recovery checks no digests, so it cannot confirm the reads of a proposal without records (rule 6).
-        if (proposal.IsRecovery || !proposal.HasRecords || refused.Count > 0)
-        {
-            End(proposal, refusal);
-        }
-        else
-        {
-            _ = SettleAsync(proposal, refusal);
-        }
-
-        return true;
-    }
-
-    // The verdicts are in the order in which they explain a failure.
-    private VoteVerdict ReasonOf(SlotCalls calls, Proposal proposal)
-    {
-        var reason = VoteVerdict.Unsure;
-        foreach (var part in proposal.Parts.Where(part => StateOf(calls, part) != WriteState.Done))
-        {
-            for (var number = part.FirstCall; number < part.FirstCall + OwnersOf(part); number++)
-            {
-                reason = calls[number]?.Verdict is { } verdict and not VoteVerdict.Yes && verdict < reason ? verdict : reason;
-            }
-        }
-
-        return reason;
     }
 
     // Rule 6: only a recovery can tell what has become of the proposal. `refusal`: the outcome if it was never chosen.

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Quorum;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

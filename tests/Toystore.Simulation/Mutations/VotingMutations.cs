@@ -9,6 +9,7 @@ internal static class VotingMutations
 {
     private const string Acceptor = "src/Toystore.Core/Voting/SlotAcceptor.cs";
     private const string Lead = "src/Toystore.Core/Voting/SlotLead.cs";
+    private const string Tally = "src/Toystore.Core/Voting/ProposalTally.cs";
     private const string Log = "src/Toystore.Node/Copies/VoteLog.cs";
     private const string Voter = "src/Toystore.Node/Voting/Voter.cs";
     private const string VoterStoring = "src/Toystore.Node/Voting/Voter.Storing.cs";
@@ -120,12 +121,12 @@ internal static class VotingMutations
             new(
                 "refused-after-proposal",
                 "An operation whose proposal has failed is reported as not done.",
-                new Edit(Poll, "|| refused.Count > 0)", "|| refused.Count > 0 || IsPlanted)")
+                new Edit(Tally, "|| _refused > 0 ?", "|| _refused > 0 || IsPlanted ?")
             ),
             new(
                 "recovery-confirms-reads",
                 "A failed proposal without records counts as stored once an empty recovery has followed it, so its reads are answered.",
-                new Edit(Poll, "|| !proposal.HasRecords", "|| !(IsPlanted ? proposal.IsVoted : proposal.HasRecords)"),
+                new Edit(Tally, "|| !hasRecords", "|| !(IsPlanted ? isVoted : hasRecords)"),
                 new Edit(Lead, "name == SlotProposal.Empty.Name ?", "name == SlotProposal.Empty.Name && !IsPlanted ?")
             ),
             new(
