@@ -2,10 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Voting;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Voting;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Jobs;
@@ -71,7 +68,7 @@ internal sealed partial class CommandWork
     {
         for (var request = _first; request is not null; request = request.Next)
         {
-            if (ReceiptOf(request) is { } receipt && Leads(receipt.Slot))
+            if (ReceiptOf(request) is { } receipt && Authority.TryEnter(receipt.Slot))
             {
                 Begin(receipt.Key, reads);
             }
@@ -81,7 +78,7 @@ internal sealed partial class CommandWork
                 foreach (var key in job.Keys)
                 {
                     var slot = job.OnlySlot ?? Slot.Of(key);
-                    if (_begun.Count < KeysOfWaveMax && (slot == request.Slot || SpansSlots(job)) && Leads(slot))
+                    if (_begun.Count < KeysOfWaveMax && (slot == request.Slot || Authority.LetsSpanSlots(job)) && Authority.TryEnter(slot))
                     {
                         Begin(key, reads);
                     }
@@ -89,8 +86,6 @@ internal sealed partial class CommandWork
             }
         }
     }
-
-    private Slot SlotOf(Key key) => IsAtHub ? Slot.Of(key) : Slot;
 
     private void Begin(Key key, DigestReads reads)
     {
@@ -101,20 +96,14 @@ internal sealed partial class CommandWork
 
         if ((_begunKeys?.Add(key) ?? _begun.Count == 0) && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
         {
-            var read = _digests is null ? default : reads.BeginAlone(key, Slot);
-            if (read.Record is { } own)
-            {
-                _digests!.Add(new KeyDigest(key, own.Digest));
-            }
-
-            _begun.Add((key, read.Record is null ? reads.Begin(key, SlotOf(key), _deadline) : read));
+            _begun.Add((key, Authority.BeginRead(reads, key, _deadline)));
         }
     }
 
     // Returns false if the keys need several waves, and the time for them is up.
     private async Task<bool> TryOpenAsync(IEnumerable<Key> keys, Deadline until)
     {
-        var closed = keys.Where(key => (IsAtHub || Slot.Of(key) == Slot) && _keys.IfOpen(key) is null && _unopened?.Contains(key) != true);
+        var closed = keys.Where(key => Authority.Covers(key) && _keys.IfOpen(key) is null && _unopened?.Contains(key) != true);
         var waves = 0;
         foreach (var wave in closed.Chunk(KeysOfWaveMax).TakeWhile(_ => _openedBytes <= OpenedBytesMax))
         {
@@ -128,9 +117,9 @@ internal sealed partial class CommandWork
                 await Task.Yield(); // this thread serves sockets too
             }
 
-            await BorrowAsync(wave.Select(SlotOf));
+            await Authority.EnterAsync(wave.Select(Authority.SlotOf));
             var reads = new DigestReads(parts.Coordination, _cluster);
-            foreach (var key in wave.Where(key => Leads(SlotOf(key))))
+            foreach (var key in wave.Where(key => Authority.TryEnter(Authority.SlotOf(key))))
             {
                 Begin(key, reads);
             }
@@ -150,7 +139,7 @@ internal sealed partial class CommandWork
         for (var index = 0; index < _begun.Count && _openedBytes <= bytesMax; index++)
         {
             var (key, read) = _begun[index];
-            var opening = parts.Opener.OpenAsync(_cluster, key, SlotOf(key), read.Record, _keys.Now, _deadline);
+            var opening = parts.Opener.OpenAsync(_cluster, key, Authority.SlotOf(key), read.Record, _keys.Now, _deadline);
             if (opening.IsCompletedSuccessfully)
             {
                 Add(key, opening.Result);
@@ -183,13 +172,8 @@ internal sealed partial class CommandWork
             return;
         }
 
-        // The hub runs nothing without a vote. One slot that lacks a quorum must not keep it from serving the others.
-        if (IsAtHub && stored.Certainty < Certainty.Strict)
+        if (!Authority.TryAccept(stored))
         {
-            _claims![Slot.Of(key)] = _claims[Slot.Of(key)] with
-            {
-                Refusal = stored.Transient ?? VotingParts.RefusalOf(VoteVerdict.Unreachable),
-            };
             return;
         }
 
@@ -203,7 +187,7 @@ internal sealed partial class CommandWork
 
         if (_snapshotsBegun > 0)
         {
-            parts.Snapshots.Preserve(SlotOf(key), stored, _snapshotsBegun);
+            parts.Snapshots.Preserve(Authority.SlotOf(key), stored, _snapshotsBegun);
         }
 
         _keys.Open(stored);

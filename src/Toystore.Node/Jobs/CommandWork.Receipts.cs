@@ -14,7 +14,8 @@ internal sealed partial class CommandWork
     private bool _hasReceiptToStore;
 
     // Without a ballot nothing runs that the sender would send again.
-    private Receipt? ReceiptOf(JobRequest request) => request.Jobs.Length > 0 && MayRunAtomic(request) ? request.Batch.Receipt : null;
+    private Receipt? ReceiptOf(JobRequest request) =>
+        request.Jobs.Length > 0 && Authority.MayRunAtomic(request) ? request.Batch.Receipt : null;
 
     // Returns false if no job of the request may run in this round.
     private async ValueTask<bool> AdmitsAsync(JobRequest request, Receipt receipt)
@@ -29,14 +30,14 @@ internal sealed partial class CommandWork
             request.Replies.Add(refusal);
         }
 
-        return Leads(receipt.Slot)
+        return Authority.TryEnter(receipt.Slot)
             && _receipts.TryGetValue(receipt.Key, out var open)
             && (open.Admits(receipt) || request.Jobs[0].Purpose == SlotPurpose.Receipt);
     }
 
     private void NoteReplies(JobRequest request, Receipt receipt)
     {
-        if ((IsVoted || SkipsVote) && request.HasChanged)
+        if (Authority.CommitsAtomically && request.HasChanged)
         {
             _receiptsBytes += request.Replies.Sum(static reply => JobCodec.SizeBound(reply));
             _receipts[receipt.Key].Set(receipt, _receiptsBytes <= ReceiptsBytesMax ? JobCodec.Encode(request.Replies) : default);
@@ -53,7 +54,8 @@ internal sealed partial class CommandWork
 
         var open = _receipts[receipt.Key];
         var reply = open.Settle(receipt);
-        (_hasVoter, _hasReceiptToStore) = (_hasVoter || !SkipsVote, _hasReceiptToStore || open.Changed is not null);
+        Authority.NoteAtomic();
+        _hasReceiptToStore |= open.Changed is not null;
         return reply;
     }
 
@@ -61,7 +63,7 @@ internal sealed partial class CommandWork
     // whole, so its replies are left out.
     private int PlanReceipts(List<PlannedWrite> writes)
     {
-        Invariant.Require(IsVoted || SkipsVote, "a receipt is stored atomically with its batch (rule 14)");
+        Invariant.Require(Authority.CommitsAtomically, "a receipt is stored atomically with its batch (rule 14)");
         var (count, isOneSet) = (0, CountOfSet(writes, 0, out _) == writes.Count);
         foreach (var open in _receipts.Values.Where(static open => open.Changed is not null))
         {

@@ -38,6 +38,7 @@ internal sealed partial class CommandWork
     private CommitPlan? _plan;
     private IEnumerator<PlannedWrite>? _leftovers;
     private WriteSet? _set; // the one that is being stored
+    private bool _isProposed;
     private int _stored; // the number of the plan's writes before that set
 
     /// <inheritdoc/>
@@ -52,7 +53,7 @@ internal sealed partial class CommandWork
         }
 
         // The lead has ended. The next round refuses the atomic operations, and runs the others without it.
-        outcome = Proposal is not null && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } ? null : outcome;
+        outcome = _isProposed && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } ? null : outcome;
         _plan?.Revert(_keys, mayBeStored: outcome is WriteOutcome.Unknown);
         foreach (var (request, index, hasChanged) in Enumerable.Reverse(_uncommitted))
         {
@@ -85,7 +86,6 @@ internal sealed partial class CommandWork
         }
 
         _unsorted?.ForEach(Sort);
-        ReturnUnledSlots();
     }
 
     private static List<PlannedWrite> Next(IEnumerator<PlannedWrite> writes, int count)
@@ -147,9 +147,9 @@ internal sealed partial class CommandWork
         }
     }
 
-    // Returns the last set of the changes, after it has stored those before it. Returns null if it has concluded the work itself.
+    // Returns the ending for the last set of the changes, after it has stored those before it.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteSet?> PlanAsync()
+    private async ValueTask<Ending> PlanAsync()
     {
         _plan = new CommitPlan(parts.Cache, parts.Coordination.Random, UnixTime.From(_keys.Now), parts.Floors, _cluster.Topology);
         _plan.Add(_keys);
@@ -164,34 +164,31 @@ internal sealed partial class CommandWork
         while (_stored < _plan.Writes.Count)
         {
             _set = NextSet(isKnown, _stored == 0 ? receipts : 0);
-            var (proposal, outcome) = IsVoted ? await DraftAsync(_set) : default;
-            if (_stored + _set.Places.Length == _plan.Writes.Count && (proposal is not null || !IsVoted))
+            var ending = await Authority.FinishAsync(_set);
+            if (ending.Kind == EndingKind.Decided || _stored + _set.Places.Length == _plan.Writes.Count)
             {
-                Proposal = proposal;
-                return _set;
+                return Note(ending);
             }
 
-            outcome =
-                !IsVoted ? await Commit.OfOneAsync(parts.Coordination, parts.Coordinator, _cluster, _set)
-                : proposal is not null ? await parts.Leads.NewPoll(_cluster).RunAsync(proposal)
-                : outcome;
+            var storing = new AwaitedOutcome();
+            EndingBatch.RunAlone(parts, _cluster, ending, storing);
+            var outcome = await storing.Result;
             if (outcome is not WriteOutcome.Done)
             {
-                Conclude(outcome);
-                return null;
+                return Ending.Decided(outcome);
             }
 
             NoteDots();
             _stored += _set.Places.Length;
         }
 
-        Confirm();
-        if (Proposal is null)
-        {
-            Conclude(NothingToStore);
-        }
+        return Note(Authority.Finish(NothingToStore, _deadline));
+    }
 
-        return null;
+    private Ending Note(Ending last)
+    {
+        _isProposed = last.Kind == EndingKind.Propose;
+        return last;
     }
 
     private WriteSet NextSet(Predicate<Key>? isKnown, int receipts)
@@ -201,7 +198,10 @@ internal sealed partial class CommandWork
         var (places, writes) = (new StoreKey[count], new Copies.ClientWrite[count]);
         for (var index = 0; index < count; index++)
         {
-            (places[index], writes[index]) = (all[_stored + index].PlaceIn(SlotOf(all[_stored + index].Key)), all[_stored + index].Write);
+            (places[index], writes[index]) = (
+                all[_stored + index].PlaceIn(Authority.SlotOf(all[_stored + index].Key)),
+                all[_stored + index].Write
+            );
         }
 
         var deadline = Deadline.After(parts.Coordination.Limits.TimeoutOf(bytes + (500L * count)), Time);
@@ -231,7 +231,7 @@ internal sealed partial class CommandWork
 
         foreach (var (key, cached) in plan.Changed)
         {
-            if (IsAtHub && !_cluster.Owns(Slot.Of(key)))
+            if (Authority.SpansSlots && !_cluster.Owns(Slot.Of(key)))
             {
                 parts.Wake(key);
             }

@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
@@ -71,6 +70,30 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     }
 
     /// <inheritdoc/>
+    public override LeadNeed TakeNeed()
+    {
+        if (IsAtHub)
+        {
+            return LeadNeed.None; // it borrows each slot when a job first uses it
+        }
+
+        var need = parts.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
+        for (var request = _first; request is not null; request = request.Next)
+        {
+            foreach (var job in request.Batch.IsToFallback ? [] : request.Jobs)
+            {
+                var own =
+                    job.WantsVote || job.Purpose is SlotPurpose.Snapshot or SlotPurpose.Receipt ? LeadNeed.Ballot
+                    : job.IsWrite || job.Purpose == SlotPurpose.Leader ? LeadNeed.Order
+                    : LeadNeed.None;
+                need = own > need ? own : need;
+            }
+        }
+
+        return need;
+    }
+
+    /// <inheritdoc/>
     /// <remarks>
     /// The work has the time of its most urgent request. One that is nearly out of time would fail the others, and is sent again.
     /// </remarks>
@@ -79,15 +102,15 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         var (deadline, wantsVote) = (long.MaxValue, false);
         for (var request = _first; request is not null; request = request.Next)
         {
-            request.RedirectIfUnanswered(RedirectOf(request));
+            var admission = Authority.Admit(request);
+            request.RedirectIfUnanswered((admission as Admission.Redirected)?.To);
             var isTaken =
-                request.Redirect is null
-                && IsInRightQueue(request)
+                admission is Admission.Admitted
                 && request.Since == round.Cluster.Topology.SinceOf(request.Slot)
                 && Time.GetElapsedTime(round.Timestamp, request.Deadline.Timestamp) >= parts.Coordination.Limits.Timeout / 4;
             request.Jobs = isTaken ? request.Jobs : [];
             deadline = isTaken ? Math.Min(deadline, request.Deadline.Timestamp) : deadline;
-            wantsVote = wantsVote || (!SkipsVote && Array.Exists(request.Jobs, static job => job.WantsVote));
+            wantsVote = wantsVote || Array.Exists(request.Jobs, static job => job.WantsVote);
         }
 
         (_cluster, _deadline) = (round.Cluster, new Deadline(deadline));
@@ -96,14 +119,17 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         _snapshotsBegun = parts.Snapshots.Begun is > 0 and var begun && Jobs().Any(static job => job.IsWrite) ? begun : 0;
 
         // An image has to be right even if the proposal is refused, so it is never made from this node's copy alone.
-        var maySaveRead = wantsVote && !IsAtHub && (_snapshotsBegun == 0 || !parts.Snapshots.Has(Slot));
-        _digests = maySaveRead && Claim.Lead is { } lead && parts.Leads.MaySaveRead(_cluster, lead) ? new(1) : null;
+        if (wantsVote && (_snapshotsBegun == 0 || !parts.Snapshots.Has(Slot)))
+        {
+            Authority.SaveReadIfPossible();
+        }
+
         BeginNamedKeys(round.Reads);
     }
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public override async ValueTask<WriteSet?> RunAsync()
+    public override async ValueTask<Ending> RunAsync()
     {
         // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
         if (
@@ -111,7 +137,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             && !(_writesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(_deadline.Remaining(Time) / 4, Time)))
         )
         {
-            return null;
+            return Ending.RunAgain;
         }
 
         await OpenBegunAsync(OpenedBytesMax / 4);
@@ -143,8 +169,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             return await PlanAsync();
         }
 
-        Confirm();
-        return null;
+        return Note(Authority.Finish(NothingToStore, _deadline));
     }
 
     /// <inheritdoc/>
@@ -178,7 +203,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         (_first, _last, _requests, Span, _isAtomic, _writesLarge, _needsRoom) = (null, null, 0, null, false, false, null);
         (_unopened, _certainty, _transient, _openedBytes, _hasLoaded, _scouting) = (null, Certainty.Strict, null, 0, false, null);
         (_unsorted, _plan, _leftovers, _set, _stored, _begunKeys) = (null, null, null, null, 0, null);
-        (_claims, _digests, _hasVoter, _recovers, Proposal) = (null, null, false, false, null);
+        _isProposed = false;
         (_receiptsBytes, _hasReceiptToStore) = (0, false);
         _receipts.Clear();
         _begun.Clear();
@@ -220,9 +245,12 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         var hasChanged = _keys.Journal.Count > before;
         request.HasChanged |= hasChanged;
         _isAtomic |= hasChanged && (job.IsAtomic || _keys.HasTurnedAtomic);
-        _hasVoter |=
-            !SkipsVote && (IsAtHub || Claim.Lead is not null) && _certainty == Certainty.Strict && (job.WantsVote || _keys.HasTurnedAtomic);
-        if (_keys.Journal.Count > 0 || NeedsOwners)
+        if (_certainty == Certainty.Strict && (job.WantsVote || _keys.HasTurnedAtomic))
+        {
+            Authority.NoteAtomic();
+        }
+
+        if (_keys.Journal.Count > 0 || Authority.NeedsOwners)
         {
             _uncommitted.Add((request, request.Replies.Count, hasChanged));
         }
@@ -245,7 +273,11 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             return await RunOnSlotAsync(request, job);
         }
 
-        NoteUse(request, job);
+        if (request.Role == LeaderRole.Borrower)
+        {
+            Authority.NoteUse(job.Keys);
+        }
+
         var acceptsStale = request.Batch.AcceptsStale && job.MayBeStale;
         var needed =
             job.IsAtomic ? Certainty.Strict
@@ -261,15 +293,15 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         for (var runs = 1; ; runs++)
         {
             var certainty = acceptsStale && _certainty < Certainty.Sloppy ? CertaintyOf(job) : _certainty;
-            if (certainty < needed || ((_cluster.HasBallots ? job.NeedsBallot : job.IsAtomic) && !MayRunAtomic(request)))
+            if (certainty < needed || !Authority.MayRun(request, job))
             {
                 return NoQuorum();
             }
 
             // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
-            if (_certainty < Certainty.Strict && NeedsOwners)
+            if (_certainty < Certainty.Strict && Authority.NeedsOwners)
             {
-                Claim.Lead?.MustRead = true;
+                Authority.DistrustOwnCopies();
                 return null;
             }
 
@@ -281,10 +313,10 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 continue;
             }
 
-            if (_keys.HasTurnedAtomic && (_certainty < Certainty.Strict || !MayRunAtomic(request)))
+            if (_keys.HasTurnedAtomic && (_certainty < Certainty.Strict || !Authority.MayRunAtomic(request)))
             {
                 _keys.UndoTo(before);
-                return ReplyWithoutBallot(request);
+                return Authority.TryAskForBallot() ? null : NoQuorum();
             }
 
             if (
@@ -309,7 +341,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 return acceptsStale && certainty == Certainty.Stale && run.Reply is not null ? new Reply.Stale(run.Reply) : run.Reply;
             }
 
-            if (!SpansSlots(job) && KeysOutside(request.Slot, missing) is { Count: > 0 } foreign)
+            if (!Authority.LetsSpanSlots(job) && KeysOutside(request.Slot, missing) is { Count: > 0 } foreign)
             {
                 // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
                 var isForHub = _cluster.HasBallots && job.MaySpanSlots && !job.Keys.IsEmpty;
@@ -335,11 +367,70 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 return _hasLoaded ? null : TooManyKeys;
             }
 
-            NoteUse(request, job, SpansSlots(job) ? missing : null);
+            if (Authority.LetsSpanSlots(job))
+            {
+                Authority.NoteUse([.. missing]);
+            }
         }
     }
 
-    private Reply NoQuorum() => (Claim.Refusal ?? _transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
+    // Returns false if the job has all these slots. Otherwise `reply` is its refusal, or null if it goes to another round.
+    private bool LacksSlot(JobRequest request, Job job, IEnumerable<Slot> slots, out Reply? reply)
+    {
+        var lack = slots.Select(slot => Authority.Admit(request, job, slot)).FirstOrDefault(static each => each is not Admission.Admitted);
+        request.RedirectIfUnanswered((lack as Admission.Redirected)?.To);
+        reply = lack is Admission.Refused(var reason) ? Errors.Of(reason) : null;
+        return lack is not null;
+    }
+
+    // Runs a job that is about a slot, and uses no key.
+    private async ValueTask<Reply?> RunOnSlotAsync(JobRequest request, Job job)
+    {
+        await Authority.EnterAsync([request.Slot]);
+        if (LacksSlot(request, job, [request.Slot], out var refusal))
+        {
+            return refusal;
+        }
+
+        if (job.Purpose == SlotPurpose.Leader)
+        {
+            return Reply.Of([Reply.Of((long)_cluster.Self.Value), Reply.Of(Authority is Borrowed)]);
+        }
+
+        if (job.Purpose == SlotPurpose.Recovery)
+        {
+            Authority.RequireVoteIn(request.Slot);
+            return Reply.Ok;
+        }
+
+        if (!Authority.IsExclusiveIn(request.Slot) || _certainty < Certainty.Strict)
+        {
+            return NoQuorum();
+        }
+
+        if (job.Purpose == SlotPurpose.Receipt)
+        {
+            return SettleReceipt(request);
+        }
+
+        try
+        {
+            var tenure = new Tenure(request.Since, Authority.LeadOf(request.Slot));
+            var reply = SnapshotJobs.Answer(parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
+            if (mustConfirm)
+            {
+                Authority.NoteAtomic();
+            }
+
+            return reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+    }
+
+    private Reply NoQuorum() => (Authority.Refusal ?? _transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
 
     private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
 
@@ -415,7 +506,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     private OpenKey[] ForeignKeysOf(Job job) =>
         [
             .. job
-                .Foreign.Where(given => IsAtHub ? _keys.IfOpen(given.Key) is null : Slot.Of(given.Key) != Slot)
+                .Foreign.Where(given => Authority.SpansSlots ? _keys.IfOpen(given.Key) is null : !Authority.Covers(given.Key))
                 .Select(static given => new OpenKey(given.Key, NodeCommands.ContentOf(given.Dump) ?? default) { IsForeign = true }),
         ];
 

@@ -5,7 +5,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Voting;
 
 namespace Toystore.Node.Jobs;
 
@@ -20,7 +19,6 @@ internal sealed class ConditionalWork(
 ) : RecordWork(parts, cluster, key, options, deadline)
 {
     private DigestRead _read;
-    private bool _isReadAlone; // true if the proposal has to carry the record's digest
     private WriteOutcome? _decided; // the outcome of an operation that writes nothing, if the owners confirm the ballot
     private ContextToken _context; // of a write that is voted on
 
@@ -38,55 +36,47 @@ internal sealed class ConditionalWork(
 
     private bool IsLastWrite => (Options.Policy ?? Cluster.Topology.PolicyFor(Key)) == ConflictPolicy.LastWriteWins;
 
-    private bool IsInRightQueue => !IsAtHub || Role == LeaderRole.Borrower || Queues!.IsBorrowed(Slot);
-
     private int ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;
 
     /// <inheritdoc/>
-    public override LeadNeed NeedOf(ClusterSnapshot cluster) => IsInRightQueue ? LeadNeed.Ballot : LeadNeed.None;
+    public override LeadNeed TakeNeed() => !IsAtHub || Queues!.BelongsToHub(Slot, Role) ? LeadNeed.Ballot : LeadNeed.None;
 
     /// <inheritdoc/>
     protected override void BeginRead(DigestReads reads)
     {
-        _read = !SkipsVote && Claim.Lead is { } lead && Parts.Leads.MaySaveRead(Cluster, lead) ? reads.BeginAlone(Key, Slot) : default;
-        _isReadAlone = _read.Record is not null;
-        _read = _isReadAlone || !(SkipsVote || Claim.Lead is not null) ? _read : reads.Begin(Key, Slot, Deadline);
+        if (Authority.IsExclusiveIn(Slot))
+        {
+            Authority.SaveReadIfPossible();
+            _read = Authority.BeginRead(reads, Key, Deadline);
+        }
     }
 
     /// <inheritdoc/>
     protected override void Conclude(WriteOutcome? outcome) =>
         base.Conclude(
-            Proposal is null ? outcome
+            !IsProposed ? outcome
             : _decided is not null ? (outcome is WriteOutcome.Done ? _decided : outcome as WriteOutcome.NotDone)
             : outcome is WriteOutcome.Done done ? done with { Context = _context }
             : outcome
         );
 
     /// <inheritdoc/>
-    protected override void Close(bool hasFailed)
+    protected override async ValueTask<Ending> PlanAsync()
     {
-        if (IsAtHub && Claim is { Lead: null } and not { Redirect: null, Refusal: null })
+        var admission = Authority.Admit(Role);
+        if (admission is not Admission.Admitted)
         {
-            Parts.Leads.Return(Slot);
-        }
-    }
-
-    /// <inheritdoc/>
-    protected override async ValueTask<WriteSet?> PlanAsync()
-    {
-        if (!IsInRightQueue || !(SkipsVote || Claim.Lead is not null))
-        {
-            // The owners may be able to do without the hub.
-            Redirect = Claim.Redirect ?? (IsAtHub && Role == LeaderRole.Hub ? Redirect.ToOwners : null);
-            return EndWith(Redirect is null && IsInRightQueue ? Claim.Refusal : null);
+            Redirect = (admission as Admission.Redirected)?.To;
+            return admission is Admission.Refused(var reason) ? Ending.Decided(reason) : Ending.RunAgain;
         }
 
+        Authority.NoteAtomic();
         var reading = _read.Record is { } agreed
             ? new QuorumReading(agreed, ReadsNeeded, 0, "")
             : await Parts.Coordinator.Reader.ReadAsync(Cluster, Key, ReadsNeeded, sloppy: false, Deadline, CancellationToken.None);
         if (reading.Container is not { } current)
         {
-            return EndWith(
+            return Ending.Decided(
                 await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
                     ? null
                     : reading.Transient
@@ -105,7 +95,7 @@ internal sealed class ConditionalWork(
             && !Presentation.Meets(current, condition, Since, UnixTime.From(now), IsLastWrite)
         )
         {
-            return Decide(current, new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
+            return Decide(new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
         }
 
         if (Options.Update is { } update)
@@ -113,13 +103,11 @@ internal sealed class ConditionalWork(
             return await PlanUpdateAsync(update, current, reading.Answers, now);
         }
 
-        if (isRetry && !SkipsVote)
+        if (isRetry && Authority.IsVoted)
         {
-            var repeated = NewProposal(current);
-            repeated.Repeat(Parts.Coordination, Key, current, Options);
             var written = Presentation.WrittenBy(Options.RequestId!.Value, current)!.Dot;
             _context = ContextOf(Presentation.SeenByWriter(current, written, Seen.Join(Since), isLastWrite: false));
-            return Propose(repeated);
+            return WithTimeout(Authority.FinishRetry(Key, current, Options, Deadline));
         }
 
         // The retry of a write that is stored already must replace no more than the first try did: versions that have come beside it
@@ -130,56 +118,40 @@ internal sealed class ConditionalWork(
             : IsLastWrite ? Coverage.All
             : Coverage.Seen;
         var write = new ClientWrite(value, replaced, covers, Options.RequestId, default);
-        return await WriteAsync(current, Parts.Coordinator.KeepingShares(write, current, now));
+        return await WriteAsync(Parts.Coordinator.KeepingShares(write, current, now));
     }
 
     // Ends the operation without a write. What it has read counts only if no other node has become the leader.
-    private WriteSet? Decide(Container current, WriteOutcome outcome)
+    private Ending Decide(WriteOutcome outcome)
     {
         _decided = outcome;
-        return SkipsVote ? EndWith(outcome) : Propose(NewProposal(current));
+        return WithTimeout(Authority.Finish(outcome, Deadline));
     }
 
-    private async ValueTask<WriteSet?> WriteAsync(Container current, ClientWrite write)
+    private async ValueTask<Ending> WriteAsync(ClientWrite write)
     {
-        var set = SetOf(write, isAtomic: true);
-        if (SkipsVote)
+        var ending = await Authority.FinishAsync(SetOf(write, isAtomic: true));
+        if (ending.Kind == EndingKind.Propose)
         {
-            return set;
+            _context = ContextOf(ending.Proposal.Context);
         }
 
-        var proposal = NewProposal(current);
-        var draft = await proposal.DraftAsync(Parts.Coordination, Cluster, set);
-        if (draft.Refusal != CopyRefusal.None)
-        {
-            return EndWith(Parts.Coordinator.OutcomeOf(draft));
-        }
-
-        _context = ContextOf(draft.Result.Context);
-        return Propose(proposal);
-    }
-
-    private Proposal NewProposal(Container current)
-    {
-        var proposal = new Proposal(Deadline);
-        proposal.Add(Claim.Lead!, _isReadAlone ? [new KeyDigest(Key, current.Digest)] : null);
-        return proposal;
+        return WithTimeout(ending);
     }
 
     private ContextToken ContextOf(VersionVector seen) => Options.OmitsContext ? default : Coordinator.Token(Cluster, Slot, seen);
 
-    private async ValueTask<WriteSet?> PlanUpdateAsync(Update update, Container current, int answers, DateTimeOffset now)
+    private async ValueTask<Ending> PlanUpdateAsync(Update update, Container current, int answers, DateTimeOffset now)
     {
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
-            return Decide(current, new WriteOutcome.Invalid(Presentation.HoldsCollection));
+            return Decide(new WriteOutcome.Invalid(Presentation.HoldsCollection));
         }
 
         var values = Presentation.Values(current, IsLastWrite ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings, UnixTime.From(now));
         if (values.Length > 1)
         {
             return Decide(
-                current,
                 new WriteOutcome.NotDone(
                     NotDoneReason.TooManySiblings,
                     $"The key has {values.Length} concurrent values, and an update needs one: read them, and write one with their context first."
@@ -191,13 +163,12 @@ internal sealed class ConditionalWork(
         var limits = Parts.Coordination.Limits;
         if (Result is null)
         {
-            return Decide(current, CannotAdd(problem));
+            return Decide(CannotAdd(problem));
         }
 
         if (updated?.Bytes.Length > limits.ValueBytesMax)
         {
             return Decide(
-                current,
                 new WriteOutcome.NotDone(
                     NotDoneReason.TooLarge,
                     $"The value would have {updated.Value.Bytes.Length} bytes; this cluster's limit is {limits.ValueBytesMax}."
@@ -208,12 +179,11 @@ internal sealed class ConditionalWork(
         if (!Result.IsChanged)
         {
             return Decide(
-                current,
                 new WriteOutcome.Done(Coordinator.Token(Cluster, Slot, current.Context), answers, Options.Durability ?? limits.Durability)
             );
         }
 
         var write = new ClientWrite(updated, current.Context, Coverage.Read, null, default);
-        return await WriteAsync(current, Parts.Coordinator.KeepingShares(write, current, now));
+        return await WriteAsync(Parts.Coordinator.KeepingShares(write, current, now));
     }
 }

@@ -4,7 +4,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
 
 namespace Toystore.Node.Jobs;
 
@@ -53,6 +52,9 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>The result of an update, which a successful outcome carries.</summary>
     protected UpdateResult? Result { get; set; }
 
+    /// <summary>True once the outcome depends on a proposal.</summary>
+    protected bool IsProposed { get; private set; }
+
     /// <summary>Waits in the queue of its slot, until its deadline at most, and returns the <see cref="Outcome"/>.</summary>
     public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues, bool toHub)
     {
@@ -74,8 +76,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     }
 
     /// <inheritdoc/>
-    public sealed override ValueTask<WriteSet?> RunAsync() =>
-        _isRunning && parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)) ? PlanAsync() : default;
+    public sealed override ValueTask<Ending> RunAsync() =>
+        _isRunning && parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)) ? PlanAsync() : new(Ending.RunAgain);
 
     /// <summary>Returns the outcome of an update that cannot add to the value that it has found.</summary>
     protected static WriteOutcome.NotDone CannotAdd(NotDoneReason problem) =>
@@ -84,22 +86,19 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>Adds the read of the record to those of the round, if that suits.</summary>
     protected virtual void BeginRead(DigestReads reads) { }
 
-    /// <summary>Reads the record, and returns the write that follows from it. Without one, sets the <see cref="Outcome"/>.</summary>
-    protected abstract ValueTask<WriteSet?> PlanAsync();
+    /// <summary>Reads the record, and returns the write or the outcome that follows from it.</summary>
+    protected abstract ValueTask<Ending> PlanAsync();
 
-    /// <summary>Ends the operation without a write.</summary>
-    protected WriteSet? EndWith(WriteOutcome? outcome)
+    /// <summary>Returns an ending, and sets a timer if it is a proposal: a recovery may outlast the client's deadline.</summary>
+    protected Ending WithTimeout(Ending ending)
     {
-        Conclude(outcome);
-        return null;
-    }
+        if (ending.Kind == EndingKind.Propose)
+        {
+            IsProposed = true;
+            parts.Coordination.Wheel.Schedule(this, deadline);
+        }
 
-    /// <summary>Has a proposal voted on. A recovery may outlast the deadline, and the client does not wait for that.</summary>
-    protected WriteSet? Propose(Proposal proposal)
-    {
-        Proposal = proposal;
-        parts.Coordination.Wheel.Schedule(this, deadline);
-        return null;
+        return ending;
     }
 
     /// <summary>Returns the set of its write.</summary>
@@ -131,7 +130,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <inheritdoc/>
     protected override void Answer(Exception? problem)
     {
-        if (Proposal is not null)
+        if (IsProposed)
         {
             parts.Coordination.Wheel.Cancel(this);
         }
@@ -157,7 +156,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         {
             _outcome.Complete(Late, elsewhere: true);
         }
-        else if (Proposal is not null && Interlocked.Exchange(ref _isAnswered, 1) == 0)
+        else if (IsProposed && Interlocked.Exchange(ref _isAnswered, 1) == 0)
         {
             _outcome.Complete(Undecided, elsewhere: true);
         }

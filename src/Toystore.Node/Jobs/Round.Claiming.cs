@@ -18,7 +18,7 @@ internal sealed partial class Round
             borrowing = null;
         all.RemoveAll(work =>
         {
-            var need = _cluster.HasBallots ? work.NeedOf(_cluster) : LeadNeed.None;
+            var need = _cluster.HasBallots ? work.TakeNeed() : LeadNeed.None;
             work.Claim = _cluster.HasBallots && parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
             if (need == LeadNeed.None || work.Claim.Lead is not null || (!work.IsAtHub && parts.Leads.IsAlone(_cluster, work.Slot)))
             {

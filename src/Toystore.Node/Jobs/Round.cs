@@ -55,13 +55,7 @@ internal sealed partial class Round(LeaderParts parts)
             try
             {
                 var before = start.Reads.Questions;
-                work.SkipsVote =
-                    !_cluster.HasBallots
-                    || (
-                        !work.IsAtHub
-                        && Leads.IsSoleOwner(_cluster, work.Slot)
-                        && (work.Claim.Lead is not null || parts.Leads.IsAlone(_cluster, work.Slot))
-                    );
+                work.Authority = Authority.For(work, parts, _cluster);
                 work.Open(start);
                 (start.Reads.Questions == before ? ready : asking).Add(work);
             }
@@ -79,13 +73,13 @@ internal sealed partial class Round(LeaderParts parts)
 
     private void RunAndCommit(List<RoundWork> all)
     {
-        var ways = default(WaysOut);
+        var endings = new EndingBatch(parts, _cluster);
         foreach (var work in all)
         {
             var running = work.RunAsync();
             if (running.IsCompletedSuccessfully)
             {
-                Add(work, running.Result, ref ways);
+                endings.Add(running.Result, work, mayShareProposal: work is RecordWork);
             }
             else
             {
@@ -93,15 +87,15 @@ internal sealed partial class Round(LeaderParts parts)
             }
         }
 
-        ways.Run();
+        endings.Run();
     }
 
-    private async Unawaited FinishAloneAsync(RoundWork work, ValueTask<WriteSet?> running)
+    private async Unawaited FinishAloneAsync(RoundWork work, ValueTask<Ending> running)
     {
-        WriteSet? set;
+        Ending ending;
         try
         {
-            set = await running;
+            ending = await running;
         }
         catch (Exception problem)
         {
@@ -109,36 +103,6 @@ internal sealed partial class Round(LeaderParts parts)
             return;
         }
 
-        var ways = default(WaysOut);
-        Add(work, set, ref ways);
-        ways.Run();
-    }
-
-    private void Add(RoundWork work, WriteSet? set, ref WaysOut ways)
-    {
-        if (work.Proposal is { } proposal)
-        {
-            (ways.Poll ??= parts.Leads.NewPoll(_cluster)).Add(proposal, work, mayShare: work is RecordWork);
-        }
-        else if (set is null)
-        {
-            work.End();
-        }
-        else
-        {
-            (ways.Commit ??= new Commit(_coordination, parts.Coordinator, _cluster)).Add(set, work);
-        }
-    }
-
-    private struct WaysOut
-    {
-        public Commit? Commit;
-        public Poll? Poll;
-
-        public readonly void Run()
-        {
-            Commit?.Run();
-            Poll?.Run();
-        }
+        EndingBatch.RunAlone(parts, _cluster, ending, work);
     }
 }

@@ -28,28 +28,19 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The lead of its slot, or the reason why there is none; <c>default</c> if it has needed none.</summary>
     public Claim Claim { get; set; }
 
-    /// <summary>
-    /// True if its atomic operations need no vote: the cluster has no ballots yet, or this node is the slot's only owner.
-    /// </summary>
-    public bool SkipsVote { get; set; }
+    /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
+    public Authority Authority { get; set; } = null!;
 
-    /// <summary>The proposal that <see cref="RunAsync"/> has made in the place of a set; null if there is none.</summary>
-    public Proposal? Proposal { get; protected set; }
-
-    /// <summary>Returns what it needs before it reads, in a cluster with ballots.</summary>
-    public virtual LeadNeed NeedOf(ClusterSnapshot cluster) => LeadNeed.None;
+    /// <summary>Returns what it needs before it reads, in a cluster with ballots. Ask once for each round.</summary>
+    public virtual LeadNeed TakeNeed() => LeadNeed.None;
 
     /// <summary>Begins to read its keys.</summary>
     public abstract void Open(RoundStart round);
 
     /// <summary>
-    /// Runs its operations in memory, once the round's digests have arrived. Returns the records to store; null if there are none. If it
-    /// does not complete at once, the work leaves its round.
+    /// Runs its operations in memory, once the round's digests have arrived. If this does not complete at once, the work leaves its round.
     /// </summary>
-    public abstract ValueTask<WriteSet?> RunAsync();
-
-    /// <summary>Ends work that has nothing to store.</summary>
-    public void End() => End(null);
+    public abstract ValueTask<Ending> RunAsync();
 
     /// <inheritdoc/>
     public void Committed(WriteOutcome? outcome)
@@ -70,7 +61,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <inheritdoc/>
     public void Failed(Exception problem) => End(problem);
 
-    /// <summary>Takes the outcome of the records that <see cref="RunAsync"/> has returned.</summary>
+    /// <summary>Takes the outcome of the ending that <see cref="RunAsync"/> has returned.</summary>
     protected abstract void Conclude(WriteOutcome? outcome);
 
     /// <summary>Lets go of its keys. <paramref name="hasFailed"/>: true if a bug has left them in an unknown state.</summary>
@@ -85,6 +76,8 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     private void End(Exception? problem)
     {
         Close(hasFailed: problem is not null);
+        Authority?.Release(); // work may fail before it has one
+        Authority = null!;
         Queues!.Release(this);
         Answer(problem);
     }

@@ -22,18 +22,18 @@ internal sealed class ShareWork(
 ) : RecordWork(parts, cluster, key, options, deadline)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<WriteSet?> PlanAsync()
+    protected override async ValueTask<Ending> PlanAsync()
     {
         var needed = Cluster.Ring.QuorumsOf(Slot).Reads;
         if ((await Parts.Coordinator.ReadCounterAsync(Cluster, Key, needed, sloppy: true, Deadline)).Container is not { } current)
         {
-            return EndWith(Parts.Coordinator.Refused(LocalWrite.Refused(CopyRefusal.TooLate), StoreWrite.Failed));
+            return Ending.Decided(Parts.Coordinator.Refused(LocalWrite.Refused(CopyRefusal.TooLate), StoreWrite.Failed));
         }
 
         var now = Parts.Coordination.Time.GetUtcNow();
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
-            return EndWith(new WriteOutcome.Invalid(Presentation.HoldsCollection));
+            return Ending.Decided(new WriteOutcome.Invalid(Presentation.HoldsCollection));
         }
 
         var (counter, update) = (MergingCounter.Of(current, UnixTime.From(now)), Options.Update!);
@@ -41,11 +41,13 @@ internal sealed class ShareWork(
         var amount = update is Update.Add(var whole) ? whole : ((Update.AddFraction)update).Amount;
         if (Result is null || Math.Abs(amount) > OpenShares.ShareMax)
         {
-            return EndWith(CannotAdd(Result is null ? problem : NotDoneReason.OutOfRange));
+            return Ending.Decided(CannotAdd(Result is null ? problem : NotDoneReason.OutOfRange));
         }
 
         var value = counter.With(shares.Next(Key, counter, amount, now)).ToValue();
-        return SetOf(new ClientWrite(value, current.Context, Coverage.Seen, null, default) { Kind = ValueKind.Counter }, isAtomic: false);
+        return Ending.Store(
+            SetOf(new ClientWrite(value, current.Context, Coverage.Seen, null, default) { Kind = ValueKind.Counter }, isAtomic: false)
+        );
     }
 }
 

@@ -1,5 +1,5 @@
 using Toystore.Core.Placement;
-using Toystore.Node.Requests;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 
@@ -19,6 +19,9 @@ internal sealed partial class WorkQueues : ISlotQueues
 
     /// <inheritdoc/>
     public bool IsBorrowed(Slot slot) => _usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) != 0;
+
+    /// <summary>True if a request belongs in the hub's queue. Its slot may have been given back while it waited there.</summary>
+    public bool BelongsToHub(Slot slot, LeaderRole role) => role == LeaderRole.Borrower || IsBorrowed(slot);
 
     /// <summary>Notes that a job for several slots has used a slot. Only for the hub's work.</summary>
     public void NoteUse(Slot slot)
@@ -106,7 +109,7 @@ internal sealed partial class WorkQueues : ISlotQueues
 
         public override void Open(RoundStart round) => _result = IsAtHub == Queues!.IsBorrowed(Slot) ? (true, act()) : default;
 
-        public override ValueTask<WriteSet?> RunAsync() => default;
+        public override ValueTask<Ending> RunAsync() => new(Ending.Decided(null));
 
         protected override void Conclude(WriteOutcome? outcome) { }
 

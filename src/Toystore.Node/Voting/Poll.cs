@@ -20,15 +20,6 @@ internal sealed partial class Poll(VotingParts parts, ClusterSnapshot cluster, F
     private readonly List<Proposal> _open = [];
     private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
 
-    /// <summary>Runs one proposal by itself, and returns its outcome (see <see cref="ICommitListener.Committed"/>).</summary>
-    public ValueTask<WriteOutcome?> RunAsync(Proposal proposal)
-    {
-        var outcome = new AwaitedOutcome();
-        Add(proposal, outcome);
-        Run();
-        return outcome.Result;
-    }
-
     /// <summary>
     /// Adds a proposal, before <see cref="Run"/>. <paramref name="mayShare"/>: true if its slot may have others in the same round.
     /// </summary>

@@ -52,6 +52,9 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>See <see cref="WriteSet.IsKnown"/>.</summary>
     public Predicate<Key>? IsKnown { get; private set; }
 
+    /// <summary>The context of the last record that was drafted.</summary>
+    public VersionVector Context { get; private set; }
+
     /// <summary>The receiver of the outcome.</summary>
     public ICommitListener Listener { get; set; } = null!;
 
@@ -80,6 +83,7 @@ internal sealed class Proposal(Deadline deadline)
             }
 
             set.Dots[index] = draft.Newest;
+            Context = draft.Result.Context;
             var target = bySlot?[place.Slot] ?? Parts[0];
             Invariant.Require(target.Slot == place.Slot, "a vote has only the records of its own slot (rule 8)");
             target.Add(place.Key, draft.Result, draft.Newest.Time);

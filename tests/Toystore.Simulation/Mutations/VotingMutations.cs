@@ -18,7 +18,7 @@ internal static class VotingMutations
     private const string Parts = "src/Toystore.Node/Voting/VotingParts.cs";
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
-    private const string Work = "src/Toystore.Node/Jobs/CommandWork.Voting.cs";
+    private const string Authority = "src/Toystore.Node/Jobs/Authority.cs";
     private const string Receipts = "src/Toystore.Node/Jobs/CommandWork.Receipts.cs";
     private const string Opening = "src/Toystore.Node/Jobs/CommandWork.Opening.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
@@ -116,7 +116,7 @@ internal static class VotingMutations
             new(
                 "reads-not-confirmed",
                 "A round that changes nothing is answered without asking the owners.",
-                new Edit(Work, "Proposal = NeedsOwners &&", "Proposal = (!IsPlanted || _recovers) && NeedsOwners &&")
+                new Edit(Authority, "NeedsOwners && NewProposal(", "(!IsPlanted || _mustVote) && NeedsOwners && NewProposal(")
             ),
             new(
                 "refused-after-proposal",
@@ -224,8 +224,8 @@ internal static class VotingMutations
                 "A leader stores no receipt, so that a batch whose reply is lost counts as void.",
                 new Edit(
                     Receipts,
-                    "if ((IsVoted || SkipsVote) && request.HasChanged)",
-                    "if (!IsPlanted && (IsVoted || SkipsVote) && request.HasChanged)"
+                    "if (Authority.CommitsAtomically && request.HasChanged)",
+                    "if (!IsPlanted && Authority.CommitsAtomically && request.HasChanged)"
                 )
             ),
             new(
