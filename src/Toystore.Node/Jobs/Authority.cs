@@ -33,6 +33,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>The topology of the round.</summary>
     public ClusterSnapshot Cluster => cluster;
 
+    /// <summary>The slot for which the work was queued.</summary>
+    public Slot Home => home;
+
     /// <summary>The reason why the work's slot has no ballot; null if none was refused.</summary>
     public WriteOutcome.NotDone? Refusal => claim.Refusal;
 
@@ -47,9 +50,6 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     /// <summary>True if the work may use keys of any slot.</summary>
     public virtual bool SpansSlots => false;
-
-    /// <summary>The slot for which the work was queued.</summary>
-    protected Slot Home => home;
 
     /// <summary>The result of the round's attempt to lead <see cref="Home"/>.</summary>
     protected Claim Claim => claim;

@@ -35,11 +35,53 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     /// <summary>True if one of its jobs has changed a key.</summary>
     public bool HasChanged { get; set; }
 
-    /// <summary>The next request of the same work; null for the last.</summary>
-    public JobRequest? Next { get; set; }
+    /// <summary>An upper bound for the size of the replies so far, in bytes.</summary>
+    public long RepliesBytes { get; set; }
+
+    /// <summary>The receipt that its round checks and stores; null for none.</summary>
+    public Receipt? Receipt { get; set; }
+
+    /// <summary>True if any of <see cref="Jobs"/> may change keys.</summary>
+    public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
+
+    /// <summary>True if any of <see cref="Jobs"/> is voted on where that is possible.</summary>
+    public bool WantsVote => Array.Exists(Jobs, static job => job.WantsVote);
+
+    /// <summary>Returns true if the batch is admitted. Otherwise notes its redirect, or the refusal of its first job.</summary>
+    public bool TryPass(Admission admission)
+    {
+        if (admission is Admission.Redirected(var to))
+        {
+            RedirectIfUnanswered(to);
+        }
+        else if (admission is Admission.Refused(var reason))
+        {
+            Replies.Add(Errors.Of(reason));
+        }
+
+        return admission is Admission.Admitted;
+    }
 
     /// <summary>Names the node that has to run the next job. If earlier jobs have replies, it is named when that job comes again.</summary>
-    public void RedirectIfUnanswered(Redirect? to) => Redirect = Replies.Count == 0 ? to : null;
+    public void RedirectIfUnanswered(Redirect to) => Redirect = Replies.Count == 0 ? to : null;
+
+    /// <summary>Completes the request with its replies, or with an exception if there is one.</summary>
+    public void Answer(Exception? problem)
+    {
+        for (var index = 0; index < Replies.Count; index++)
+        {
+            Jobs[index].Footprint?.IsKnown = Replies[index] is not (Reply.Needs or Reply.Error { Cause: not null });
+        }
+
+        if (problem is null)
+        {
+            Complete(new JobResult(Replies, Redirect));
+        }
+        else
+        {
+            Fail(problem);
+        }
+    }
 }
 
 /// <summary>The result of a <see cref="JobRequest"/>.</summary>

@@ -11,7 +11,7 @@ internal static class CollectionMutations
     private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
-    private const string Work = "src/Toystore.Node/Jobs/CommandWork.cs";
+    private const string Execution = "src/Toystore.Node/Jobs/JobExecution.cs";
     private const string Job = "src/Toystore.Node/Jobs/Job.cs";
     private const string Commit = "src/Toystore.Node/Requests/Commit.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
@@ -96,7 +96,7 @@ internal static class CollectionMutations
             new(
                 "exec-compares-nothing",
                 "A transaction runs although a key that it watches has another version.",
-                new Edit(Work, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
+                new Edit(Execution, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
             ),
             new(
                 "records-one-by-one",

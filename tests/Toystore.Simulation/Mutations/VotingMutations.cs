@@ -19,8 +19,9 @@ internal static class VotingMutations
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
     private const string Authority = "src/Toystore.Node/Jobs/Authority.cs";
-    private const string Receipts = "src/Toystore.Node/Jobs/CommandWork.Receipts.cs";
-    private const string Opening = "src/Toystore.Node/Jobs/CommandWork.Opening.cs";
+    private const string Commit = "src/Toystore.Node/Jobs/PendingCommit.cs";
+    private const string Runner = "src/Toystore.Node/Jobs/JobRunner.cs";
+    private const string Opening = "src/Toystore.Node/Jobs/OpenedKeys.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
 
     // Several faults have to meet within milliseconds for these, which a seed seldom draws. A scripted test fails with each.
@@ -222,16 +223,12 @@ internal static class VotingMutations
             new(
                 "receipt-not-stored",
                 "A leader stores no receipt, so that a batch whose reply is lost counts as void.",
-                new Edit(
-                    Receipts,
-                    "if (Authority.CommitsAtomically && request.HasChanged)",
-                    "if (!IsPlanted && Authority.CommitsAtomically && request.HasChanged)"
-                )
+                new Edit(Commit, "if (authority.CommitsAtomically &&", "if (!IsPlanted && authority.CommitsAtomically &&")
             ),
             new(
                 "void-batch-runs",
                 "A leader runs a batch that its sender has given up, and sent again.",
-                new Edit(Receipts, "(open.Admits(receipt) ||", "(IsPlanted || open.Admits(receipt) ||")
+                new Edit(Runner, "(open.Admits(receipt) ||", "(IsPlanted || open.Admits(receipt) ||")
             ),
             new(
                 "snapshot-without-images",
