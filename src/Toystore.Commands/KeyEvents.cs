@@ -60,6 +60,23 @@ internal static class KeyEvents
         return events;
     }
 
+    /// <summary>Returns the events of a write that no leader runs as a command: a plain or conditional write, or an update.</summary>
+    /// <param name="update">The update; null for a write of a whole value.</param>
+    /// <param name="hasValue">True if the key has a value afterwards.</param>
+    /// <param name="expires">True if that value expires.</param>
+    public static string[] OfWrite(Update? update, bool hasValue, bool expires) =>
+        update switch
+        {
+            _ when !hasValue => ["del"],
+            Update.Add => ["incrby"],
+            Update.AddFraction => ["incrbyfloat"],
+            Update.Append => ["append"],
+            Update.Overwrite => ["setrange"],
+            Update.Expire => [expires ? "expire" : "persist"],
+            Update.Swap { KeepsExpiry: true } => ["set"],
+            _ => expires ? ["set", "expire"] : ["set"],
+        };
+
     /// <summary>
     /// Returns the events for the expired fields that a round removes, overwrites, or deletes with their hash. They come before the events
     /// of its commands.

@@ -20,16 +20,9 @@ public sealed partial class ToystoreNode
         try
         {
             var request = SingleKeyCommands.RequestOf(command);
-            var (known, keys) = (
-                request.Command!,
-                new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time)
-            );
-            var reply = await (
-                known.WaitsFor is not null ? WaitAsync(request, cancellationToken)
-                : keys.GoesToLeader(known, request) ? keys.RunAsync(request)
-                : known.RunAnywhereAsync!(keys, request)
-            );
-            return SingleKeyCommands.OutcomeOf(reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply);
+            var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
+            var reply = await (request.Command!.WaitsFor is null ? keys.DispatchAsync(request) : WaitAsync(request, cancellationToken));
+            return SingleKeyCommands.OutcomeOf(reply);
         }
         catch (CommandException problem)
         {

@@ -118,7 +118,7 @@ internal sealed class ConditionalWork(
             : IsLastWrite ? Coverage.All
             : Coverage.Seen;
         var write = new ClientWrite(value, replaced, covers, Options.RequestId, default);
-        return await WriteAsync(Parts.Coordinator.KeepingShares(write, current, now));
+        return await WriteAsync(write, current, now);
     }
 
     // Ends the operation without a write. What it has read counts only if no other node has become the leader.
@@ -128,9 +128,10 @@ internal sealed class ConditionalWork(
         return WithTimeout(Authority.Finish(outcome, Deadline));
     }
 
-    private async ValueTask<Ending> WriteAsync(ClientWrite write)
+    private async ValueTask<Ending> WriteAsync(ClientWrite write, Container current, DateTimeOffset now)
     {
-        var ending = await Authority.FinishAsync(SetOf(write, isAtomic: true));
+        var set = SetOf(Parts.Coordinator.KeepingShares(write, current, now), write.Value, isAtomic: true);
+        var ending = await Authority.FinishAsync(set);
         if (ending.Kind == EndingKind.Propose)
         {
             _context = ContextOf(ending.Proposal.Context);
@@ -184,6 +185,6 @@ internal sealed class ConditionalWork(
         }
 
         var write = new ClientWrite(updated, current.Context, Coverage.Read, null, default);
-        return await WriteAsync(Parts.Coordinator.KeepingShares(write, current, now));
+        return await WriteAsync(write, current, now);
     }
 }

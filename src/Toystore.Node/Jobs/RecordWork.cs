@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -29,7 +30,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     private int _isTaken; // by its round, or by its deadline
     private int _isAnswered;
     private bool _isRunning;
-    private string? _event; // the name of the planned write in keyspace notifications
+    private (bool HasValue, bool Expires)? _written; // null unless a write is planned
 
     /// <summary>The key.</summary>
     public Key Key => key;
@@ -101,17 +102,10 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         return ending;
     }
 
-    /// <summary>Returns the set of its write.</summary>
-    protected WriteSet SetOf(in ClientWrite write, bool isAtomic)
+    /// <summary>Returns the set of its write. <paramref name="shown"/>: the value as clients see it, without a counter's shares.</summary>
+    protected WriteSet SetOf(in ClientWrite write, Value? shown, bool isAtomic)
     {
-        _event = write.Value is null
-            ? "del"
-            : options.Update switch
-            {
-                Update.Add => "incrby",
-                Update.Expire => "expire",
-                _ => "set",
-            };
+        _written = (shown is not null, shown?.ExpiresAt is not null);
         return WriteSet.Of(key, write, options, isAtomic, deadline);
     }
 
@@ -119,12 +113,13 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     protected override void Conclude(WriteOutcome? outcome)
     {
         Outcome = outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : outcome;
-        if (outcome is WriteOutcome.Done && _event is not null)
+        if (outcome is WriteOutcome.Done && _written is { } written && parts.Streams.AreEventsWanted)
         {
-            parts.Streams.Announce(key, _event);
+            foreach (var name in KeyEvents.OfWrite(options.Update, written.HasValue, written.Expires))
+            {
+                parts.Streams.Announce(key, name);
+            }
         }
-
-        _event = null;
     }
 
     /// <inheritdoc/>

@@ -69,6 +69,23 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     /// <summary>Runs a command as a job.</summary>
     public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
 
+    /// <summary>Runs a command on the path that it needs, without waiting for elements, and returns its whole reply.</summary>
+    public async ValueTask<Reply> DispatchAsync(Words request, bool isRequest = true)
+    {
+        try
+        {
+            var command = Job.CommandOf(request);
+            var reply = await (
+                GoesToLeader(command, request) ? RunAsync(new Job([request.Kept()]), isRequest) : command.RunAnywhereAsync!(this, request)
+            );
+            return reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+    }
+
     /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
     public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
     {
@@ -197,16 +214,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         var replies = new Reply[job.Commands.Count];
         foreach (var (index, request) in job.Commands.Index())
         {
-            try
-            {
-                var command = Job.CommandOf(request);
-                var reply = await (GoesToLeader(command, request) ? RunPartAsync(request) : command.RunAnywhereAsync!(this, request));
-                replies[index] = reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
-            }
-            catch (CommandException wrong)
-            {
-                replies[index] = wrong.Reply;
-            }
+            replies[index] = await DispatchAsync(request, isRequest: false);
         }
 
         // Nothing was done if every command was refused.

@@ -37,7 +37,7 @@ internal sealed class ShareWork(
         }
 
         var (counter, update) = (MergingCounter.Of(current, UnixTime.From(now)), Options.Update!);
-        (_, Result, var problem) = update.ApplyTo(counter.Shown, now);
+        (var sum, Result, var problem) = update.ApplyTo(counter.Shown, now);
         var amount = update is Update.Add(var whole) ? whole : ((Update.AddFraction)update).Amount;
         if (Result is null || Math.Abs(amount) > OpenShares.ShareMax)
         {
@@ -46,7 +46,7 @@ internal sealed class ShareWork(
 
         var value = counter.With(shares.Next(Key, counter, amount, now)).ToValue();
         return Ending.Store(
-            SetOf(new ClientWrite(value, current.Context, Coverage.Seen, null, default) { Kind = ValueKind.Counter }, isAtomic: false)
+            SetOf(new ClientWrite(value, current.Context, Coverage.Seen, null, default) { Kind = ValueKind.Counter }, sum, isAtomic: false)
         );
     }
 }

@@ -339,12 +339,10 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         var (now, isWritten) = (Local.Now, change.Kind == ValueKind.Bytes && change.Shows > Local.Now);
         if (isWritten || change.Showed > now)
         {
-            stream.Add(new KeyEvent(key, isWritten ? "set" : "del", change.Dot));
-        }
-
-        if (isWritten && change.Shows != ShownKeys.Never)
-        {
-            stream.Add(new KeyEvent(key, "expire", change.Dot));
+            foreach (var name in KeyEvents.OfWrite(update: null, isWritten, expires: change.Shows != ShownKeys.Never))
+            {
+                stream.Add(new KeyEvent(key, name, change.Dot));
+            }
         }
     }
 

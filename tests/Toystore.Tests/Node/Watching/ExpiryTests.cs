@@ -129,6 +129,33 @@ public sealed class ExpiryTests
         Assert.False(announced.TryAdd("k", new UnixTime(1)));
     }
 
+    [Fact]
+    public void An_update_has_the_events_of_its_redis_command() =>
+        Run(
+            async (cluster, key) =>
+            {
+                var subscriber = await Subscriber.StartAsync(cluster);
+                var end = cluster.Time.GetUtcNow().AddHours(1);
+                (Update, string)[] cases =
+                [
+                    (new Update.Swap(TestCluster.Value("1") with { ExpiresAt = end }), "set expire"),
+                    (new Update.Swap(TestCluster.Value("2")) { KeepsExpiry = true }, "set"),
+                    (new Update.Add(1), "incrby"),
+                    (new Update.AddFraction(0.5m), "incrbyfloat"),
+                    (new Update.Append("1"u8.ToArray()), "append"),
+                    (new Update.Overwrite(0, "7"u8.ToArray()), "setrange"),
+                    (new Update.Expire(null), "persist"),
+                    (new Update.Expire(end), "expire"),
+                    (new Update.Swap(null), "del"),
+                ];
+                foreach (var (update, events) in cases)
+                {
+                    Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync(key, update, LastWrite));
+                    Assert.Equal(events, await subscriber.TakeAsync(500));
+                }
+            }
+        );
+
     private static void Run(Func<TestCluster, Key, Task> scenario) =>
         TestCluster.Run(VotingWorld.Five, cluster => scenario(cluster, cluster.KeyOf(1, 2, 3)));
 
