@@ -15,6 +15,7 @@ internal static class BitCommands
         [
             Atomic("setbit", 4, Set) with
             {
+                MayGrow = true,
                 PadsTo = static request => request.TryInteger(2, out var offset) ? offset / 8 : 0,
             },
             Reads("getbit", 3, Get),
@@ -22,6 +23,8 @@ internal static class BitCommands
             Reads("bitpos", -3, Position),
             Merges("bitop", -4, Combine) with
             {
+                Events = EventRule.Named("set"),
+                MayGrow = true,
                 KeyFirst = 2,
                 KeyLast = -1,
                 IsAtomic = ReadsItsTarget,

@@ -23,6 +23,8 @@ internal static class BitFieldCommand
         [
             Merges("bitfield", -2, static (keys, request) => Run(keys, request, mayWrite: true)) with
             {
+                Events = EventRule.Named("setbit"),
+                MayGrow = true,
                 IsAtomic = Writes,
                 OnlyReads = static request => !Writes(request),
                 PadsTo = PadsTo,

@@ -19,6 +19,8 @@ internal static class DatabaseCommands
         [
             Atomic("move", 3, Move) with
             {
+                MayUseOtherDatabase = true,
+                Events = EventRule.Move,
                 Level = ClusterLevel.OfDatabases,
             },
             // A script goes on in the database that it has selected.

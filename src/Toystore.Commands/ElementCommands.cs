@@ -31,12 +31,13 @@ internal static class ElementCommands
                     {
                         IsAtomic = static _ => true,
                     },
-                    Merges("toy.add", -7, Add),
+                    Merges("toy.add", -7, Add).Announces(EventRule.AddsElements),
                     Merges(AddExpiring, -8, Add) with
                     {
+                        Events = EventRule.AddsElements,
                         Level = ClusterLevel.OfRedis8,
                     },
-                    Merges("toy.remove", -3, Remove),
+                    Merges("toy.remove", -3, Remove).Announces(EventRule.RemovesElements),
                 ]
         ).Select(command => command with { Users = CommandUsers.Nodes });
 

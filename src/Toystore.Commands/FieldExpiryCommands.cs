@@ -17,19 +17,21 @@ internal static class FieldExpiryCommands
         (
             (StoreCommand[])
                 [
-                    Expires("hexpire", isSeconds: true, isFromNow: true),
-                    Expires("hpexpire", isSeconds: false, isFromNow: true),
-                    Expires("hexpireat", isSeconds: true, isFromNow: false),
-                    Expires("hpexpireat", isSeconds: false, isFromNow: false),
+                    Expires("hexpire", isSeconds: true, isFromNow: true).Announces(EventRule.FieldExpiry),
+                    Expires("hpexpire", isSeconds: false, isFromNow: true).Announces(EventRule.FieldExpiry),
+                    Expires("hexpireat", isSeconds: true, isFromNow: false).Announces(EventRule.FieldExpiry),
+                    Expires("hpexpireat", isSeconds: false, isFromNow: false).Announces(EventRule.FieldExpiry),
                     Shows("httl", unitMs: 1000, isFromNow: true),
                     Shows("hpttl", unitMs: 1, isFromNow: true),
                     Shows("hexpiretime", unitMs: 1000, isFromNow: false),
                     Shows("hpexpiretime", unitMs: 1, isFromNow: false),
                     Atomic("hpersist", -5, static (keys, request) => ForEach(keys, request, Persist)),
-                    Atomic("hgetdel", -5, static (keys, request) => ForEach(keys, request, Take)),
-                    Atomic("hgetex", -5, GetAndExpire),
+                    Atomic("hgetdel", -5, static (keys, request) => ForEach(keys, request, Take)).Announces("hdel"),
+                    Atomic("hgetex", -5, GetAndExpire).Announces(EventRule.FieldExpiry),
                     Merges("hsetex", -6, Set) with
                     {
+                        Events = EventRule.SetsFields,
+                        MayGrow = true,
                         IsAtomic = FieldOptions.DependsOnFields,
                     },
                 ]

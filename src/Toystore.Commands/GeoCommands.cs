@@ -10,6 +10,8 @@ internal static class GeoCommands
         [
             Merges("geoadd", -5, Add) with
             {
+                Events = EventRule.AddsMembers("zadd"),
+                MayGrow = true,
                 IsAtomic = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
             },
             Reads("geopos", -2, static (keys, request) => OfEach(keys, request, Position, Reply.NullArray.Instance)),

@@ -38,6 +38,7 @@ internal sealed class GeoSearch
                 new GeoSearch(keys, request, 2) { _target = 1 }.Run(keys, Form.SearchAndStore, 3)
             ) with
             {
+                MayGrow = true,
                 KeyLast = 2,
             },
             .. Radius("georadius", isFromMember: false),
@@ -52,6 +53,8 @@ internal sealed class GeoSearch
             Reads($"{name}_ro", -options, (keys, request) => Run(keys, request, Form.RadiusReadOnly)),
             Merges(name, -options, (keys, request) => Run(keys, request, Form.Radius)) with
             {
+                Events = EventRule.Named("georadiusstore"),
+                MayGrow = true,
                 OnlyReads = request => TargetOf(request, options) is null,
                 FindKeys = request => TargetOf(request, options) is { } target ? [1, target] : [1],
                 FindTarget = request => TargetOf(request, options) ?? 1,

@@ -8,12 +8,12 @@ internal static class HashCommands
 {
     public static IEnumerable<StoreCommand> All =>
         [
-            Merges("hset", -4, static (keys, request) => Reply.Of(Set(keys, request))),
-            Merges("hmset", -4, SetMany),
+            Merges("hset", -4, static (keys, request) => Reply.Of(Set(keys, request))).Grows(),
+            Merges("hmset", -4, SetMany).Announces("hset").Grows(),
             Merges("hdel", -3, static (keys, request) => SetCommands.Remove(Find(keys, request), request)),
-            Atomic("hsetnx", 4, SetIfAbsent),
-            Atomic("hincrby", 4, Add),
-            Atomic("hincrbyfloat", 4, AddFraction),
+            Atomic("hsetnx", 4, SetIfAbsent).Announces("hset").Grows(),
+            Atomic("hincrby", 4, Add).Grows(),
+            Atomic("hincrbyfloat", 4, AddFraction).Grows(),
             Reads("hget", 3, static (keys, request) => Reply.OrNull(Field(keys, request)?.Value)),
             Reads("hmget", -3, GetMany),
             Reads("hexists", 3, static (keys, request) => Reply.Of(Field(keys, request) is not null)),

@@ -10,7 +10,19 @@ namespace Toystore.Commands;
 internal static class HyperLogLogCommands
 {
     public static IEnumerable<StoreCommand> All =>
-        [Atomic("pfadd", -2, Add), Atomic("pfmerge", -2, Merge) with { KeyLast = -1 }, Reads("pfcount", -2, Count) with { KeyLast = -1 }];
+        [
+            Atomic("pfadd", -2, Add).Grows(),
+            Atomic("pfmerge", -2, Merge) with
+            {
+                Events = EventRule.Named("pfadd"),
+                MayGrow = true,
+                KeyLast = -1,
+            },
+            Reads("pfcount", -2, Count) with
+            {
+                KeyLast = -1,
+            },
+        ];
 
     private static Reply Add(Keyspace keys, Words request)
     {

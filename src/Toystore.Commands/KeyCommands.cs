@@ -17,6 +17,7 @@ internal static class KeyCommands
             },
             WritesPlainly("unlink", -2, DeleteAsync) with
             {
+                Events = EventRule.Named("del"),
                 KeyLast = -1,
             },
             ReadsAnywhere("exists", -2, CountAsync) with
@@ -42,16 +43,21 @@ internal static class KeyCommands
             },
             WritesAnywhere("rename", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: false)) with
             {
+                Events = EventRule.Rename,
                 IsAtomicAcrossSlots = true,
                 KeyLast = 2,
             },
             WritesAnywhere("renamenx", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: true)) with
             {
+                Events = EventRule.Rename,
                 IsAtomicAcrossSlots = true,
                 KeyLast = 2,
             },
             WritesAnywhere("copy", -3, CopyAsync) with
             {
+                MayUseOtherDatabase = true,
+                Events = EventRule.Named("copy_to"),
+                MayGrow = true,
                 KeyLast = 2,
             },
         ];
@@ -60,6 +66,7 @@ internal static class KeyCommands
     private static StoreCommand Expires(string name, bool isSeconds, bool isFromNow) =>
         WritesAnywhere(name, -3, (keys, request) => ExpireAsync(keys, request, isSeconds, isFromNow)) with
         {
+            Events = EventRule.Expiry,
             IsAtomic = static request => request.Count > 3,
         };
 

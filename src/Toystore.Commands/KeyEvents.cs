@@ -6,29 +6,31 @@ namespace Toystore.Commands;
 /// <summary>The names that Redis gives to the changes of a command in keyspace notifications, and their classes.</summary>
 internal static class KeyEvents
 {
-    // Each line has a class of notify-keyspace-events, and its events. The commands behind an event cause it too.
+    // Each line has a class of notify-keyspace-events, and its events.
     private const string Table = """
-        g del unlink getdel delex delifeq, expire, persist, rename_from, rename_to, move_from, move_to, copy_to copy, restore
-        $ set setex psetex setnx getset mset msetnx msetex bitop, append, setrange, incrby incr decr decrby, incrbyfloat
-        $ setbit bitfield, pfadd pfmerge
-        l lpush lpushx, rpush rpushx, lpop blpop, rpop brpop, linsert, lset, lrem, ltrim, sortstore sort
-        s sadd, srem, spop, sinterstore, sunionstore, sdiffstore
-        h hset hmset hsetnx hsetex, hdel hgetdel, hincrby, hincrbyfloat, hexpire, hpersist, hexpired
-        z zadd geoadd, zincr zincrby, zrem, zremrangebyscore, zremrangebyrank, zremrangebylex, zpopmin bzpopmin, zpopmax bzpopmax
-        z zinterstore, zunionstore, zdiffstore, zrangestore, geosearchstore, georadiusstore georadius georadiusbymember
-        t xadd, xdel xdelex xackdel, xtrim, xsetid, xgroup-create, xgroup-setid, xgroup-destroy, xgroup-createconsumer, xgroup-delconsumer
+        g del expire persist rename_from rename_to move_from move_to copy_to restore
+        $ set append setrange incrby incrbyfloat
+        $ setbit pfadd
+        l lpush rpush lpop rpop linsert lset lrem ltrim sortstore
+        s sadd srem spop sinterstore sunionstore sdiffstore
+        h hset hdel hincrby hincrbyfloat hexpire hpersist hexpired
+        z zadd zincr zrem zremrangebyscore zremrangebyrank zremrangebylex zpopmin zpopmax
+        z zinterstore zunionstore zdiffstore zrangestore geosearchstore georadiusstore
+        t xadd xdel xtrim xsetid xgroup-create xgroup-setid xgroup-destroy xgroup-createconsumer xgroup-delconsumer
         x expired
         """;
 
-    private static readonly FrozenDictionary<string, (string Event, char Class)> ByName = (
+    private static readonly FrozenDictionary<string, char> Classes = (
         from line in Table.Split('\n', StringSplitOptions.TrimEntries)
-        from entry in line[2..].Split(", ")
-        from name in entry.Split(' ')
-        select KeyValuePair.Create(name, (entry.Split(' ')[0], line[0]))
+        from name in line[2..].Split(' ')
+        select KeyValuePair.Create(name, line[0])
     ).ToFrozenDictionary();
 
     /// <summary>Returns the letter of an event's class; that of generic commands for an unknown event.</summary>
-    public static char ClassOf(string name) => ByName.TryGetValue(name, out var found) ? found.Class : 'g';
+    public static char ClassOf(string name) => Classes.GetValueOrDefault(name, 'g');
+
+    /// <summary>Returns a name if Redis has such an event; otherwise null.</summary>
+    public static string? IfKnown(string name) => Classes.ContainsKey(name) ? name : null;
 
     /// <summary>Returns the events of a request that has just made these changes, in the order of Redis.</summary>
     public static List<Change.Event> Of(StoreCommand command, Words request, List<Change> changes)
@@ -36,23 +38,23 @@ internal static class KeyEvents
         var events = new List<Change.Event>();
         var first = command.KeyFirst > 0 && request.TryKey(command.KeyFirst, out var named) ? named : default(Key?);
         var byKey = changes.GroupBy(static change => (change as Change.OfKey)?.Key ?? (change as Change.OfElement)?.Key);
-
-        // A move between lists reports its push first, and any other command its source.
-        var isListMove = command.Name is "lmove" or "blmove" or "rpoplpush" or "brpoplpush";
-        foreach (var group in byKey.Where(static each => each.Key is not null).OrderBy(each => (each.Key!.Key == first) == isListMove))
+        var rule = command.Events;
+        foreach (
+            var group in byKey.Where(static each => each.Key is not null).OrderBy(each => (each.Key!.Key == first) == rule.IsTargetFirst)
+        )
         {
             var key = group.Key!;
-            var (name, isGone) = (NameOf(command.Name, request, key, isFirst: key.Key == first, group), key.Content.Type == KeyType.None);
-            var hadElements = group.Any(static change => change is Change.OfElement { After: null });
-            if (isListMove && key.Key == first && request.Key(2) == first)
+            var changed = new ChangedKey(command.Name, request, key.Content, IsFirst: key.Key == first, group);
+            var (name, isGone) = (rule.NameOf(changed), key.Content.Type == KeyType.None);
+            if (rule.IsTargetFirst && changed.IsFirst && request.Key(2) == first)
             {
-                Add(NameOf(command.Name, request, key, isFirst: false, group));
+                Add(rule.NameOf(changed with { IsFirst = false }));
             }
 
             // A key that is gone was emptied by the command, has moved, or was deleted in the place of being written.
             var hasMoved = name is "rename_from" or "move_from";
-            Add(!isGone || hasMoved || (hadElements && name != "del") ? name : null);
-            Add(isGone ? (hasMoved || name is null ? null : "del") : SecondOf(command.Name, name, request, key, group));
+            Add(!isGone || hasMoved || (changed.HasLostElements && name != "del") ? name : null);
+            Add(isGone ? (hasMoved || name is null ? null : "del") : SecondOf(rule, name, changed));
 
             void Add(string? each) => events.AddRange(each is null ? [] : [new Change.Event(key.Key, each)]);
         }
@@ -101,64 +103,9 @@ internal static class KeyEvents
         return events;
     }
 
-    private static string? NameOf(string command, Words request, OpenKey key, bool isFirst, IEnumerable<Change> changes) =>
-        command switch
-        {
-            "expire" or "pexpire" or "expireat" or "pexpireat" or "getex" or "persist" => key.Content.ExpiresAt is null
-                ? "persist"
-                : "expire",
-            "rename" or "renamenx" => isFirst ? "rename_from" : "rename_to",
-            NodeCommands.Copy => request.Is(4, "0"u8) ? "copy_to"
-            : isFirst ? "rename_from"
-            : "rename_to",
-            "move" => isFirst ? "move_from" : "move_to",
-            "sadd" or "zadd" or "geoadd" when changes.OfType<Change.OfElement>().All(IsSameMember) => null,
-            "smove" => isFirst ? "srem" : "sadd",
-            "rpoplpush" or "brpoplpush" => isFirst ? "rpop" : "lpush",
-            "lmove" or "blmove" => (request.Is(isFirst ? 3 : 4, "LEFT"u8) ? "l" : "r") + (isFirst ? "pop" : "push"),
-            "lmpop" or "blmpop" => EndOf(command, request, "LEFT"u8) ? "lpop" : "rpop",
-            "zmpop" or "bzmpop" => EndOf(command, request, "MIN"u8) ? "zpopmin" : "zpopmax",
-            "zadd" when Enumerable.Range(2, request.Count - 4).Any(index => request.Is(index, "INCR"u8)) => "zincr",
-            "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" or "hgetex" => FieldEventOf(changes) ?? "hpersist",
-            "xgroup" => ByName.GetValueOrDefault($"xgroup-{request.Text(1).ToLowerInvariant()}").Event,
-            "toy.add" or "toy.addex" or "toy.remove" => (key.Content.Collection?.Type, command == "toy.remove") switch
-            {
-                (KeyType.Hash, var removes) => removes ? "hdel" : "hset",
-                (KeyType.Set, var removes) => removes ? "srem" : "sadd",
-                (KeyType.SortedSet, var removes) => removes ? "zrem" : "zadd",
-                (KeyType.List, var removes) => removes ? "lrem" : "rpush",
-                (_, var removes) => removes ? "xdel" : "xadd",
-            },
-            _ => ByName.GetValueOrDefault(command).Event,
-        };
-
-    private static string? SecondOf(string command, string? name, Words request, OpenKey key, IEnumerable<Change> changes) =>
-        command switch
-        {
-            "hsetex" when !Enumerable.Range(2, 2).Any(index => request.Is(index, "KEEPTTL"u8)) => FieldEventOf(changes),
-            "xadd" when changes.Any(static change => change is Change.OfElement { After: null }) => "xtrim",
-            _ when name == "set"
-                    && key.Content.ExpiresAt is not null
-                    && !Enumerable.Range(0, request.Count).Skip(3).Any(index => request.Is(index, "KEEPTTL"u8)) => "expire",
-            _ => null,
-        };
-
-    // A member that is added again is written again, so that it outlasts a concurrent removal.
-    private static bool IsSameMember(Change.OfElement change) =>
-        change is { Before: { } before, After: { } after } && before.Value.Span.SequenceEqual(after.Value.Span);
-
-    private static string? FieldEventOf(IEnumerable<Change> changes) =>
-        changes.OfType<Change.OfElement>().LastOrDefault() switch
-        {
-            { After: null } => "hdel",
-            { After.ExpiresAt: not null } => "hexpire",
-            _ => null,
-        };
-
-    // The word for the end follows the keys, whose number is the first argument, or the second after a timeout.
-    private static bool EndOf(string command, Words request, ReadOnlySpan<byte> end)
-    {
-        var counted = command[0] == 'b' ? 2 : 1;
-        return request.Is(counted + (int)request.Integer(counted) + 1, end);
-    }
+    // Any command that sets a value also reports the expiry that it gives to it.
+    private static string? SecondOf(EventRule rule, string? first, ChangedKey key) =>
+        first == "set" && key.Content.ExpiresAt is not null && !key.HasWord("KEEPTTL"u8, 3, key.Request.Count)
+            ? "expire"
+            : rule.SecondOf?.Invoke(key);
 }

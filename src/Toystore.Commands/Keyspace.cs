@@ -337,7 +337,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         NoteCommand(command, request);
         var reply = command.Run(this, request);
         _collectionLimit.AfterCommand(_journal, mark);
-        if (NotesEvents && _journal.Count > mark && !command.IsOfOneSlot)
+        if (NotesEvents && _journal.Count > mark && !command.IsScript)
         {
             _journal.AddRange(KeyEvents.Of(command, request, _journal[mark..]));
         }

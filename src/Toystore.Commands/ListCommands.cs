@@ -7,19 +7,29 @@ internal static class ListCommands
 {
     public static IEnumerable<StoreCommand> All =>
         [
-            Merges("lpush", -3, static (keys, request) => Push(keys, request, isLeft: true)),
-            Merges("rpush", -3, static (keys, request) => Push(keys, request, isLeft: false)),
-            Merges("lpushx", -3, static (keys, request) => Find(keys, request) is null ? Reply.Zero : Push(keys, request, isLeft: true)),
-            Merges("rpushx", -3, static (keys, request) => Find(keys, request) is null ? Reply.Zero : Push(keys, request, isLeft: false)),
-            Merges("lset", 4, Set),
-            Merges("linsert", 5, Insert),
+            Merges("lpush", -3, static (keys, request) => Push(keys, request, isLeft: true)).Grows(),
+            Merges("rpush", -3, static (keys, request) => Push(keys, request, isLeft: false)).Grows(),
+            Merges("lpushx", -3, static (keys, request) => Find(keys, request) is null ? Reply.Zero : Push(keys, request, isLeft: true))
+                .Announces("lpush")
+                .Grows(),
+            Merges("rpushx", -3, static (keys, request) => Find(keys, request) is null ? Reply.Zero : Push(keys, request, isLeft: false))
+                .Announces("rpush")
+                .Grows(),
+            Merges("lset", 4, Set).Grows(),
+            Merges("linsert", 5, Insert).Grows(),
             Merges("lrem", 4, Remove),
             Merges("ltrim", 4, Trim),
             Atomic("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
             Atomic("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
-            Popping.Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: true, 1)[0].Value)]),
-            Popping.Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: false, 1)[0].Value)]),
-            .. Popping.OfMany("lmpop", KeyType.List, ("LEFT", "RIGHT"), static (list, isLeft, count) => Values(Take(list, isLeft, count))),
+            Popping
+                .Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: true, 1)[0].Value)])
+                .Announces("lpop"),
+            Popping
+                .Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: false, 1)[0].Value)])
+                .Announces("rpop"),
+            .. Popping.OfMany("lmpop", KeyType.List, ("LEFT", "RIGHT"), ("lpop", "rpop"), static (list, isLeft, count) =>
+                Values(Take(list, isLeft, count))
+            ),
             Moving("rpoplpush", 3, static _ => (false, true), waits: false),
             Moving("brpoplpush", 4, static _ => (false, true), waits: true),
             Moving("lmove", 5, EndsOf, waits: false),
@@ -212,6 +222,8 @@ internal static class ListCommands
             return Move(keys, request, ends);
         }) with
         {
+            Events = EventRule.ListMove(endsOf),
+            MayGrow = true,
             KeyLast = 2,
             WaitsFor = waits ? request => (endsOf(request), Timeout: request.Timeout(arity - 1)).Timeout : null, // the ends are checked first
             FindAwaited = static _ => new Awaited([1]),

@@ -72,6 +72,7 @@ internal static class NodeCommands
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),
                         WritesAnywhere(Copy, 5, CopyAsync) with
                         {
+                            Events = EventRule.CopyOrRename,
                             KeyLast = 2,
                             FindTarget = static _ => 2,
                             IsAtomic = static request => request.Is(3, "0"u8),

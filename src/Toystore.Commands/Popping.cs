@@ -26,11 +26,13 @@ internal static class Popping
     /// <param name="name">The name of the command that does not wait.</param>
     /// <param name="type">The type of its keys.</param>
     /// <param name="ends">The words for the lower and the upper end.</param>
+    /// <param name="events">The keyspace events of a pop from each end.</param>
     /// <param name="pop">Pops up to so many elements from a collection, from its lower end if true, and returns them.</param>
     public static IEnumerable<StoreCommand> OfMany(
         string name,
         KeyType type,
         (string Low, string High) ends,
+        (string Low, string High) events,
         Func<Collection, bool, long, Reply> pop
     )
     {
@@ -42,6 +44,7 @@ internal static class Popping
                 KeyFirst = 0,
                 KeyLast = 0,
                 FindKeys = request => request.CountedKeys(counted),
+                Events = new EventRule(change => IsFromLowEnd(change.Request, counted) ? events.Low : events.High),
                 AcrossSlotsAsync = (runner, request) =>
                 {
                     ReadOptions(request, counted, ends);
@@ -52,6 +55,10 @@ internal static class Popping
                     );
                 },
             };
+
+        // The word for the end follows the keys.
+        bool IsFromLowEnd(Words request, int counted) =>
+            request.Text(counted + (int)request.Integer(counted) + 1).Equals(ends.Low, StringComparison.OrdinalIgnoreCase);
 
         // Redis reports wrong options before a wrong timeout.
         TimeSpan? TimeoutOf(Words request)

@@ -11,11 +11,12 @@ internal static class SetCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            Merges("sadd", -3, Add),
+            Merges("sadd", -3, Add).Announces(EventRule.AddsMembers("sadd")).Grows(),
             Merges("srem", -3, static (keys, request) => Remove(Find(keys, request), request)),
             Atomic("spop", -2, Pop),
             Atomic("smove", 4, Move) with
             {
+                Events = EventRule.SetMove,
                 KeyLast = 2,
                 AcrossSlotsAsync = MoveAsync,
                 IsAtomicAcrossSlots = true,
@@ -141,6 +142,7 @@ internal static class SetCommands
                 Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))])
             ) with
             {
+                MayGrow = true,
                 KeyLast = -1,
             },
         ];

@@ -35,7 +35,7 @@ internal static class SingleKeyCommands
         // MOVE names one key, and writes another.
         var keys = command.KeysOf(request);
         var hasOneKey = keys.MoveNext() && keys.Current == 1 && !keys.MoveNext();
-        return hasOneKey && command is { ReadsAnyKey: false, IsOfOneSlot: false, Name: not "move" }
+        return hasOneKey && command is { ReadsAnyKey: false, IsScript: false, MayUseOtherDatabase: false }
             ? request
             : throw new CommandException($"ERR {command.Name} may use other keys than its first argument: send it with a Redis client.");
     }

@@ -19,6 +19,8 @@ internal static class SortCommand
             },
             Merges("sort", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: true))) with
             {
+                Events = EventRule.Named("sortstore"),
+                MayGrow = true,
                 ReadsAnyKey = true,
                 OnlyReads = static request => TargetOf(request) is null,
                 FindKeys = static request => TargetOf(request) is { } target ? [1, target] : [1],

@@ -39,6 +39,7 @@ internal static class SortedSetAlgebra
             Reading(name, Return),
             Merges($"{name}store", -4, Store) with
             {
+                MayGrow = true,
                 FindKeys = static request => request.CountedKeys(2).Prepend(1),
             },
         ];

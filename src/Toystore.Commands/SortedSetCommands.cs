@@ -13,15 +13,17 @@ internal static class SortedSetCommands
         [
             Merges("zadd", -4, Add) with
             {
+                Events = EventRule.AddsScores,
+                MayGrow = true,
                 IsAtomic = static request => ScoreRules.Read(request).Rules.DependsOnOldScore,
             },
             Merges("zrem", -3, static (keys, request) => SetCommands.Remove(Find(keys, request), request)),
-            Atomic("zincrby", 4, Add),
+            Atomic("zincrby", 4, Add).Announces("zincr").Grows(),
             Atomic("zpopmin", -2, static (keys, request) => Pop(keys, request, isLow: true)),
             Atomic("zpopmax", -2, static (keys, request) => Pop(keys, request, isLow: false)),
-            Popping.Blocking("bzpopmin", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: true, 1))),
-            Popping.Blocking("bzpopmax", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: false, 1))),
-            .. Popping.OfMany("zmpop", KeyType.SortedSet, ("MIN", "MAX"), PopMany),
+            Popping.Blocking("bzpopmin", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: true, 1))).Announces("zpopmin"),
+            Popping.Blocking("bzpopmax", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: false, 1))).Announces("zpopmax"),
+            .. Popping.OfMany("zmpop", KeyType.SortedSet, ("MIN", "MAX"), ("zpopmin", "zpopmax"), PopMany),
             Reads("zcard", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Count ?? 0)),
             Reads("zscore", 3, static (keys, request) => ScoreOf(Find(keys, request), request.Word(2))),
             Reads("zmscore", -3, ScoreOfEach),

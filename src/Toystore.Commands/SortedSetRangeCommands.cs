@@ -15,6 +15,7 @@ internal static class SortedSetRangeCommands
             Returning("zrevrangebylex", RangeKind.Names, isReversed: true),
             Merges("zrangestore", -5, Store) with
             {
+                MayGrow = true,
                 KeyLast = 2,
             },
             Reads("zcount", 4, static (keys, request) => Count(keys, request, RangeKind.Scores)),

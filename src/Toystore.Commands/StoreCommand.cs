@@ -55,8 +55,8 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if a request with keys in several slots is one atomic operation, in a cluster that has ballots.</summary>
     public bool IsAtomicAcrossSlots { get; init; }
 
-    /// <summary>True if all keys that a request uses have to be in one slot, unless the cluster has ballots.</summary>
-    public bool IsOfOneSlot { get; init; }
+    /// <summary>True if the command runs a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
+    public bool IsScript { get; init; }
 
     /// <summary>The action for a request that may write keys of several slots, step by step; null if only one key is written.</summary>
     public Func<ICommandRunner, Words, ValueTask<Reply>>? AcrossSlotsAsync { get; init; }
@@ -85,6 +85,15 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// The function that says whether only a leader can run a request, despite <see cref="RunAnywhereAsync"/>; null if none.
     /// </summary>
     public Func<Words, bool>? NeedsLeader { get; init; }
+
+    /// <summary>True if a request may use a key in another database than the one that it names.</summary>
+    public bool MayUseOtherDatabase { get; init; }
+
+    /// <summary>True if the command may take more memory, which <c>COMMAND</c> shows as <c>denyoom</c>.</summary>
+    public bool MayGrow { get; init; }
+
+    /// <summary>The rule for its keyspace events; by default the event of its own name, if Redis has one.</summary>
+    public EventRule Events { get; init; } = EventRule.OwnName;
 
     /// <summary>The group, as <c>COMMAND DOCS</c> names it.</summary>
     public string Group { get; init; } = "generic";
@@ -124,6 +133,15 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
             IsWrite = true,
             IsPlain = static _ => true,
         };
+
+    /// <summary>Returns the command with <see cref="MayGrow"/> set.</summary>
+    public StoreCommand Grows() => this with { MayGrow = true };
+
+    /// <summary>Returns the command with a keyspace event of another name than its own.</summary>
+    public StoreCommand Announces(string name) => Announces(EventRule.Named(name));
+
+    /// <summary>Returns the command with a rule for its keyspace events.</summary>
+    public StoreCommand Announces(EventRule rule) => this with { Events = rule };
 
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;

@@ -23,41 +23,50 @@ internal static class StringCommands
             },
             WritesAnywhere("set", -3, SetStringCommand.RunAsync) with
             {
+                MayGrow = true,
                 IsPlain = SetStringCommand.IsPlain,
                 NeedsLeader = SetStringCommand.Compares,
                 IsAtomic = static request => !SetStringCommand.IsPlain(request),
             },
-            WritesAnywhere("setnx", 3, SetIfAbsentAsync),
-            WritesPlainly("setex", 4, SetExpiringAsync),
-            WritesPlainly("psetex", 4, SetExpiringAsync),
-            WritesAnywhere("getset", 3, SwapAsync),
-            WritesAnywhere("getdel", 2, TakeAsync),
-            WritesAnywhere("getex", -2, GetAndExpireAsync),
-            WritesAnywhere("append", 3, AppendAsync),
+            WritesAnywhere("setnx", 3, SetIfAbsentAsync).Announces("set").Grows(),
+            WritesPlainly("setex", 4, SetExpiringAsync).Announces("set").Grows(),
+            WritesPlainly("psetex", 4, SetExpiringAsync).Announces("set").Grows(),
+            WritesAnywhere("getset", 3, SwapAsync).Announces("set").Grows(),
+            WritesAnywhere("getdel", 2, TakeAsync).Announces("del"),
+            WritesAnywhere("getex", -2, GetAndExpireAsync).Announces(EventRule.Expiry),
+            WritesAnywhere("append", 3, AppendAsync).Grows(),
             WritesAnywhere("setrange", 4, OverwriteAsync) with
             {
+                MayGrow = true,
                 PadsTo = static request => request.TryInteger(2, out var offset) ? offset : 0,
             },
             WritesPlainly("mset", -3, SetManyAsync) with
             {
+                Events = EventRule.Named("set"),
+                MayGrow = true,
                 KeyLast = -1,
                 KeyStep = 2,
             },
             WritesAnywhere("msetnx", -3, SetManyIfAbsentAsync) with
             {
+                Events = EventRule.Named("set"),
+                MayGrow = true,
                 IsAtomicAcrossSlots = true,
                 KeyLast = -1,
                 KeyStep = 2,
             },
-            WritesAnywhere("incr", 2, (keys, request) => AddAsync(keys, request, 1)),
-            WritesAnywhere("decr", 2, (keys, request) => AddAsync(keys, request, -1)),
+            WritesAnywhere("incr", 2, (keys, request) => AddAsync(keys, request, 1)).Announces("incrby").Grows(),
+            WritesAnywhere("decr", 2, (keys, request) => AddAsync(keys, request, -1)).Announces("incrby").Grows(),
             WritesAnywhere("incrby", 3, (keys, request) =>
-                request.TryInteger(2, out var by) ? AddAsync(keys, request, by) : Now(Errors.NotAnInteger)
-            ),
+                    request.TryInteger(2, out var by) ? AddAsync(keys, request, by) : Now(Errors.NotAnInteger)
+                )
+                .Grows(),
             WritesAnywhere("decrby", 3, (keys, request) => !request.TryInteger(2, out var by) ? Now(Errors.NotAnInteger)
-                : by == long.MinValue ? Now(new Reply.Error("ERR decrement would overflow"))
-                : AddAsync(keys, request, -by)),
-            WritesAnywhere("incrbyfloat", 3, AddFractionAsync),
+                    : by == long.MinValue ? Now(new Reply.Error("ERR decrement would overflow"))
+                    : AddAsync(keys, request, -by))
+                .Announces("incrby")
+                .Grows(),
+            WritesAnywhere("incrbyfloat", 3, AddFractionAsync).Grows(),
         ];
 
     private static ValueTask<Reply> Now(Reply reply) => new(reply);

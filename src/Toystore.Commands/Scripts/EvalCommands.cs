@@ -24,7 +24,7 @@ internal static class EvalCommands
                 KeyFirst = 0,
                 KeyLast = 0,
                 FindKeys = static request => request.CountedKeys(2),
-                IsOfOneSlot = true,
+                IsScript = true,
                 Users = CommandUsers.Clients,
             }
         );

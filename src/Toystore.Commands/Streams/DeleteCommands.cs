@@ -10,12 +10,9 @@ internal static class DeleteCommands
     private static readonly Reply StillReferenced = Reply.Of(2);
 
     public static IEnumerable<StoreCommand> All =>
-        ((StoreCommand[])[Atomic("xdelex", -5, Delete), Atomic("xackdel", -6, AcknowledgeAndDelete)]).Select(static command =>
-            command with
-            {
-                Level = ClusterLevel.OfRedis8,
-            }
-        );
+        (
+            (StoreCommand[])[Atomic("xdelex", -5, Delete).Announces("xdel"), Atomic("xackdel", -6, AcknowledgeAndDelete).Announces("xdel")]
+        ).Select(static command => command with { Level = ClusterLevel.OfRedis8 });
 
     private static Reply Delete(Keyspace keys, Words request)
     {

@@ -15,6 +15,7 @@ internal static class GroupCommand
             )
         ) with
         {
+            Events = EventRule.Subcommand,
             IsWrite = true,
             IsAtomic = static _ => true,
         };

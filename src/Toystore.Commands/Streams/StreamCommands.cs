@@ -9,6 +9,8 @@ internal static class StreamCommands
         [
             Merges("xadd", -5, Add) with
             {
+                Events = EventRule.AddsEntry,
+                MayGrow = true,
                 IsAtomic = static request => IsAtomic(request, isAdding: true),
             },
             Merges("xdel", -3, Delete),
@@ -16,7 +18,7 @@ internal static class StreamCommands
             {
                 IsAtomic = static request => IsAtomic(request, isAdding: false),
             },
-            Atomic("xsetid", -3, SetId),
+            Atomic("xsetid", -3, SetId).Grows(),
             Reads("xlen", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Entries.Count ?? 0)),
             Reads("xrange", -4, static (keys, request) => Range(keys, request, isReversed: false)),
             Reads("xrevrange", -4, static (keys, request) => Range(keys, request, isReversed: true)),

@@ -164,7 +164,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
                 return await jobs.RunAsync(slot: null, job);
             }
 
-            if (job.IsOfOneSlot)
+            if (job.IsScriptOrTransaction)
             {
                 return Errors.CrossSlot;
             }
@@ -188,7 +188,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
                 return reply;
             }
 
-            if (!job.IsOfOneSlot)
+            if (!job.IsScriptOrTransaction)
             {
                 foreign = [.. needed];
             }

@@ -5,17 +5,17 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Jobs;
 
-/// <summary>One command, or the commands of a transaction, to be run as one step at the first owner of a slot.</summary>
+/// <summary>One command, or the commands of a transaction, which the leader of a slot runs without interruption.</summary>
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
 internal sealed record Job(IReadOnlyList<WordList> Commands)
 {
-    private Summary _summary; // made when it is first needed, since a job passes many who ask
+    private Summary _summary; // made when it is first needed, and kept, since many callers need it
 
     /// <summary>True for a transaction. Its reply is an array, or a null if a watched key has changed.</summary>
     public bool IsTransaction { get; init; }
 
     /// <summary>
-    /// True for a read that has to know all that <c>WATCH</c> has seen, and so is a step. After a stale reply <c>EXEC</c> would find the
+    /// True for a read that has to know all that <c>WATCH</c> has seen, and so is atomic. After a stale reply <c>EXEC</c> would find the
     /// watched version, and store what the client has made of an older one.
     /// </summary>
     public bool IsStrict { get; init; }
@@ -39,10 +39,11 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public ClientState? Client { get; set; }
 
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
-    public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsOfOneSlot;
+    public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;
 
     /// <summary>True if the job may use keys that it does not name: a script, the patterns of a sort, a key in another database.</summary>
-    public bool MayUseOtherKeys => IsOfOneSlot || CommandOf(Commands[0]).Name is "sort" or "sort_ro" or "move" or "copy";
+    public bool MayUseOtherKeys =>
+        IsScriptOrTransaction || CommandOf(Commands[0]) is { ReadsAnyKey: true } or { MayUseOtherDatabase: true };
 
     /// <summary>True if the job may change keys.</summary>
     public bool IsWrite => Summed.IsWrite;
@@ -56,22 +57,22 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>
     /// True if the job runs only under a ballot. A single strict read needs none: its quorum has every answered operation.
     /// </summary>
-    public bool NeedsBallot => IsAtomic && (IsWrite || IsOfOneSlot);
+    public bool NeedsBallot => IsAtomic && (IsWrite || IsScriptOrTransaction);
 
     /// <summary>
     /// True if the job is voted on where that is possible, also just to be stored whole or to read its keys at one moment.
     /// </summary>
-    public bool WantsVote => NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsOfOneSlot);
+    public bool WantsVote => NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
 
     /// <summary>
     /// True if the job is worth a <see cref="Receipt"/>, because an unknown outcome may cost a queue its item. A lock or a number is only
     /// left unused, and the second record would double the price of taking it.
     /// </summary>
     public bool WantsReceipt =>
-        IsWrite && NeedsBallot && (IsOfOneSlot || CommandOf(Commands[0]).Group is "list" or "set" or "sorted-set" or "stream");
+        IsWrite && NeedsBallot && (IsScriptOrTransaction || CommandOf(Commands[0]).Group is "list" or "set" or "sorted-set" or "stream");
 
     /// <summary>True if the hub runs the job when it uses keys of several slots.</summary>
-    public bool MaySpanSlots => IsOfOneSlot || CommandOf(Commands[0]).IsAtomicAcrossSlots;
+    public bool MaySpanSlots => IsScriptOrTransaction || CommandOf(Commands[0]).IsAtomicAcrossSlots;
 
     /// <summary>The purpose of a job that is about its slot, and uses no key.</summary>
     public SlotPurpose Purpose =>
@@ -85,8 +86,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             _ => SlotPurpose.None,
         };
 
-    /// <summary>True for a transaction or a script, which may use keys of its own slot only unless the cluster has ballots.</summary>
-    public bool IsOfOneSlot => IsTransaction || CommandOf(Commands[0]).IsOfOneSlot;
+    /// <summary>True for a transaction or a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
+    public bool IsScriptOrTransaction => IsTransaction || CommandOf(Commands[0]).IsScript;
 
     /// <summary>The lowest level of a cluster that can run the job.</summary>
     public int Level => Summed.Level;

@@ -14,12 +14,9 @@ internal static class CommandDescription
         + "movablekeys allow_busy"
     ).Split(' ');
 
-    // The flags that follow neither from a command's categories nor from its keys. Each line has flags, and commands that have them.
+    // The flags that follow neither from a command's categories nor from its row. Each line has flags, and commands that have them.
     private const string ByFlags = """
-        denyoom: append bitfield bitop blmove brpoplpush copy decr decrby geoadd georadius georadiusbymember geosearchstore getset hincrby
-        denyoom: hincrbyfloat hmset hset hsetnx incr incrby incrbyfloat linsert lmove lpush lpushx lset mset msetnx pfadd pfmerge psetex
-        denyoom: rpoplpush rpush rpushx sadd sdiffstore set setbit setex setnx setrange sinterstore sort sunionstore toy.put xadd xsetid
-        denyoom: zadd zdiffstore zincrby zinterstore zrangestore zunionstore hsetex msetex restore psubscribe ssubscribe subscribe
+        denyoom: psubscribe ssubscribe subscribe toy.put
         loading stale: command echo info publish readonly readwrite select spublish time
         movablekeys: sort_ro
         noscript loading stale: monitor role psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe
@@ -70,6 +67,7 @@ internal static class CommandDescription
                 "readonly" when isParent => !command.Writes,
                 "readonly" => command.Right.Categories.Contains("read"),
                 "admin" => command.Name != "role" && command.Right.Categories.Contains(flag),
+                "denyoom" => command.Store is { MayGrow: true },
                 "no_auth" => command.IsForStrangers,
                 "movablekeys" => command.Store?.FindKeys is not null,
                 _ => command.Right.Categories.Contains(flag),
