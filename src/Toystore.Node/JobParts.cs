@@ -1,9 +1,10 @@
 using Toystore.Commands;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Node.Rounds;
+using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Node.Watching;

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Node.Routing;
 
 namespace Toystore.Node;
 

@@ -3,8 +3,9 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Healing;
-using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
+using Toystore.Node.Routing;
 
 namespace Toystore.Node.Backup;
 

@@ -243,7 +243,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         while (!batch.IsDryRun)
         {
             // A write whose outcome is unknown is repeated here: afterwards its head could not be told from a client's.
-            switch (Jobs.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
+            switch (Routing.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
             {
                 case ElementWriteOutcome.Done(< 0) or ElementWriteOutcome.Invalid { IsWrongType: true }:
                     return (Restored.Newer, null);

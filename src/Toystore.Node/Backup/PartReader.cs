@@ -1,7 +1,8 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
+using Toystore.Node.Rounds;
+using Toystore.Node.Routing;
 
 namespace Toystore.Node.Backup;
 

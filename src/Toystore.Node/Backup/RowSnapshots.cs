@@ -3,7 +3,7 @@ namespace Toystore.Node.Backup;
 /// <summary>The snapshots under which a backup reads some slots of a row, from their beginning to their end.</summary>
 internal sealed class RowSnapshots(PatientCluster cluster)
 {
-    private static readonly TimeSpan BetweenRenewals = Jobs.SlotSnapshots.UnusedMax / 6;
+    private static readonly TimeSpan BetweenRenewals = Rounds.SlotSnapshots.UnusedMax / 6;
 
     private Dictionary<int, SlotSnapshot> _held = [];
     private long _renewed;

@@ -3,9 +3,10 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
+using Toystore.Node.Routing;
 
 namespace Toystore.Node.Backup;
 

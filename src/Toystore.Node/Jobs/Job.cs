@@ -204,7 +204,7 @@ internal enum SlotPurpose
     /// <summary>See <see cref="Job.Recovery"/>.</summary>
     Recovery,
 
-    /// <summary>See <see cref="SnapshotJobs"/>.</summary>
+    /// <summary>See <see cref="Rounds.SnapshotJobs"/>.</summary>
     Snapshot,
 
     /// <summary>See <see cref="NodeCommands.Leader"/>.</summary>

@@ -2,10 +2,10 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Healing;
-using Toystore.Node.Jobs;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Routing;
 
 namespace Toystore.Node.Operators;
 

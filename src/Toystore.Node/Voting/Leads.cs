@@ -54,8 +54,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     /// <summary>Returns true, once, after <see cref="NoteWanted"/>.</summary>
     public bool TakeWanted(Slot slot) => _wanted.ContainsKey(slot) && _wanted.TryRemove(slot, out _);
 
-    /// <summary>Returns a poll for proposals under this node's leads.</summary>
-    public Poll NewPoll(ClusterSnapshot cluster) => new(parts, cluster, SettleAsync);
+    /// <summary>Returns a proposer for proposals under this node's leads.</summary>
+    public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, SettleAsync);
 
     /// <summary>True if another node may lead a slot, so that operations that merge have to ask it before they run here.</summary>
     public bool MayBeLedElsewhere(ClusterSnapshot cluster, Slot slot) =>
@@ -146,7 +146,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     // Rules 4 and 8. A claim whose lead is not recovered in the end becomes a refusal.
     private async Task RecoverAsync(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, Deadline deadline)
     {
-        var (poll, outcomes) = (NewPoll(cluster), new Dictionary<SlotLead, Task<WriteOutcome?>>());
+        var (proposer, outcomes) = (NewProposer(cluster), new Dictionary<SlotLead, Task<WriteOutcome?>>());
         var unrecovered = claims
             .Values.Select(static claim => claim.Lead)
             .OfType<SlotLead>()
@@ -157,13 +157,13 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             if (!outcomes.ContainsKey(lead) && lead.PlanRecovery(slot => Held(cluster, slot)) is { } plan)
             {
                 var (proposal, outcome) = (RecoveryOf(lead, plan, deadline), new AwaitedOutcome());
-                poll.Add(proposal, outcome);
+                proposer.Add(proposal, outcome);
                 var ended = outcome.Result.AsTask();
                 proposal.Parts.ForEach(part => outcomes[part.Lead] = ended);
             }
         }
 
-        poll.Run();
+        proposer.Run();
         await Task.WhenAll(outcomes.Values.Select(static async outcome => await outcome));
         foreach (var lead in unrecovered.Where(static lead => !lead.IsRecovered))
         {

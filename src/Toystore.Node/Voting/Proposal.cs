@@ -13,7 +13,7 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// The result of atomic operations, on its way to the owners of their slots (<see cref="Poll"/>). It is chosen in all its slots or in
+/// The result of atomic operations, on its way to the owners of their slots (<see cref="Proposer"/>). It is chosen in all its slots or in
 /// none. Without records it only asks whether its ballots still stand, so that what was read under them may be answered.
 /// </summary>
 /// <param name="deadline">The deadline of the outcome.</param>

@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Node;
 using Toystore.Node.Jobs;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 

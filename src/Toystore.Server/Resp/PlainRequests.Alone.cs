@@ -1,6 +1,6 @@
 using System.Buffers;
 using Toystore.Commands;
-using Toystore.Node.Jobs;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 

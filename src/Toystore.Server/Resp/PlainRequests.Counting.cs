@@ -1,7 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node.Jobs;
 using Toystore.Node.Publishing;
+using Toystore.Node.Routing;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

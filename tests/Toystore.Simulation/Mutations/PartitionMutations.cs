@@ -8,7 +8,7 @@ internal static class PartitionMutations
     private const string Update = "src/Toystore.Abstractions/ObjectUpdate.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
     private const string Stale = "src/Toystore.Node/Requests/Coordinator.Stale.cs";
-    private const string Opener = "src/Toystore.Node/Jobs/KeyOpener.cs";
+    private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

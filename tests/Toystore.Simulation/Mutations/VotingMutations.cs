@@ -13,15 +13,15 @@ internal static class VotingMutations
     private const string Log = "src/Toystore.Node/Copies/VoteLog.cs";
     private const string Voter = "src/Toystore.Node/Voting/Voter.cs";
     private const string VoterStoring = "src/Toystore.Node/Voting/Voter.Storing.cs";
-    private const string Poll = "src/Toystore.Node/Voting/Poll.cs";
-    private const string Storing = "src/Toystore.Node/Voting/Poll.Storing.cs";
+    private const string Proposer = "src/Toystore.Node/Voting/Proposer.cs";
+    private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
     private const string Parts = "src/Toystore.Node/Voting/VotingParts.cs";
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
-    private const string Authority = "src/Toystore.Node/Jobs/Authority.cs";
-    private const string Commit = "src/Toystore.Node/Jobs/PendingCommit.cs";
-    private const string Runner = "src/Toystore.Node/Jobs/JobRunner.cs";
-    private const string Opening = "src/Toystore.Node/Jobs/OpenedKeys.cs";
+    private const string Authority = "src/Toystore.Node/Rounds/Authority.cs";
+    private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
+    private const string Runner = "src/Toystore.Node/Rounds/JobRunner.cs";
+    private const string Opening = "src/Toystore.Node/Rounds/OpenedKeys.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
 
     // Several faults have to meet within milliseconds for these, which a seed seldom draws. A scripted test fails with each.
@@ -104,7 +104,7 @@ internal static class VotingMutations
                 "no-empty-proposal",
                 "A new leader that finds no open vote begins without an empty proposal.",
                 new Edit(
-                    Poll,
+                    Proposer,
                     "_open.RemoveAll(proposal => !TryBegin(proposal));",
                     "_open.RemoveAll(proposal => !TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, null); }"
                 )
@@ -134,7 +134,7 @@ internal static class VotingMutations
                 "always-run-again",
                 "An operation whose proposal has failed runs again, whatever the recovery shows.",
                 new Edit(
-                    Poll,
+                    Proposer,
                     "var fate = await settle(proposal);",
                     "var fate = await settle(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, null) : (fate, refusal);"
                 )
@@ -218,7 +218,11 @@ internal static class VotingMutations
             new(
                 "leader-votes-first",
                 "A leader that has read only its own copies votes before another owner has.",
-                new Edit(Poll, "proposal.IsVoted && part.Digests.Length > 0", "!IsPlanted && proposal.IsVoted && part.Digests.Length > 0")
+                new Edit(
+                    Proposer,
+                    "proposal.IsVoted && part.Digests.Length > 0",
+                    "!IsPlanted && proposal.IsVoted && part.Digests.Length > 0"
+                )
             ),
             new(
                 "receipt-not-stored",

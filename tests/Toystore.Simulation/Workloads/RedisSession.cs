@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Node;
 using Toystore.Node.Jobs;
+using Toystore.Node.Routing;
 using Toystore.Simulation.Histories;
 
 namespace Toystore.Simulation.Workloads;

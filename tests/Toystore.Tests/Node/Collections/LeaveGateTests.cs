@@ -2,7 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
+using Toystore.Node.Routing;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Node.Collections;

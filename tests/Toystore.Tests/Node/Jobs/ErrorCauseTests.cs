@@ -3,6 +3,7 @@ using Toystore.Core.Bytes;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Routing;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Jobs;

@@ -1,0 +1,207 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The right under which one piece of work runs in one round (docs/protocols/atomic.md): no ballot (<see cref="Unvoted"/>), the ballot of
+/// its slot (<see cref="OwnBallot"/>), or those that the hub has borrowed (<see cref="Borrowed"/>).
+/// </summary>
+/// <remarks>
+/// Redis jobs and conditional writes take the same three steps. <c>Admit</c> says whether a request runs here, <see cref="BeginRead"/>
+/// reads a key, and <c>Finish</c> says what has to happen before the client is answered. The defaults are those of work in one slot.
+/// </remarks>
+/// <param name="parts">The parts.</param>
+/// <param name="cluster">The topology of the round.</param>
+/// <param name="home">The slot for which the work was queued.</param>
+/// <param name="claim">The result of the round's attempt to lead that slot.</param>
+internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim)
+{
+    private List<KeyDigest>? _digests; // null unless keys are read from this node's copies alone
+    private bool _mustVote; // even without records
+
+    /// <summary>The parts of the leader.</summary>
+    public LeaderParts Parts => parts;
+
+    /// <summary>The topology of the round.</summary>
+    public ClusterSnapshot Cluster => cluster;
+
+    /// <summary>The slot for which the work was queued.</summary>
+    public Slot Home => home;
+
+    /// <summary>The reason why the work's slot has no ballot; null if none was refused.</summary>
+    public WriteOutcome.NotDone? Refusal => claim.Refusal;
+
+    /// <summary>True if the replies so far hold only if the owners agree.</summary>
+    public bool NeedsOwners { get; private set; }
+
+    /// <summary>True if the work's changes are voted on.</summary>
+    public virtual bool IsVoted => NeedsOwners;
+
+    /// <summary>True if no later leader can miss the work's changes or see a part of them, so that a receipt can vouch for them.</summary>
+    public bool CommitsAtomically => IsVoted || IsAtomicWithoutVote;
+
+    /// <summary>True if the work may use keys of any slot.</summary>
+    public virtual bool SpansSlots => false;
+
+    /// <summary>The result of the round's attempt to lead <see cref="Home"/>.</summary>
+    protected Claim Claim => claim;
+
+    /// <summary>True if the cluster has no ballots yet, or this node is the slot's only owner.</summary>
+    protected abstract bool IsAtomicWithoutVote { get; }
+
+    /// <summary>True if the owners vote on the work's atomic operations.</summary>
+    protected virtual bool CanVote => !IsAtomicWithoutVote;
+
+    /// <summary>Returns the authority of work that is about to read its keys.</summary>
+    public static Authority For(RoundWork work, LeaderParts parts, ClusterSnapshot cluster)
+    {
+        if (work.IsAtHub)
+        {
+            // Jobs borrow each slot when they first use it, so that their proposal has no other slots.
+            return new Borrowed(parts, cluster, work.Queues!, work.Slot, work is RecordWork ? work.Claim : default);
+        }
+
+        return work.Claim.Lead is { } lead ? new OwnBallot(parts, cluster, lead) : new Unvoted(parts, cluster, work.Slot, work.Claim);
+    }
+
+    /// <summary>Decides whether a batch of jobs runs here.</summary>
+    public virtual Admission Admit(JobRequest request) =>
+        request.Role == LeaderRole.Hub ? new Admission.Redirected(Redirect.ToOwners)
+        : !request.Batch.IsToFallback && claim.Redirect is { } leader ? new Admission.Redirected(leader)
+        : Admission.Yes;
+
+    /// <summary>Decides whether a job may go on to use a slot that the work <see cref="Covers"/>.</summary>
+    public virtual Admission Admit(JobRequest request, Job job, Slot slot) => Admission.Yes;
+
+    /// <summary>Decides whether a conditional write runs here. <paramref name="role"/>: the role in which this node is asked.</summary>
+    public virtual Admission Admit(LeaderRole role) =>
+        IsExclusiveIn(home) ? Admission.Yes
+        : claim.Redirect is { } leader ? new Admission.Redirected(leader)
+        : claim.Refusal is { } refusal ? new Admission.Refused(refusal)
+        : Admission.Later;
+
+    /// <summary>True if a batch may run atomic operations. Without ballots, only the sender's choice keeps two leaders apart.</summary>
+    public bool MayRunAtomic(JobRequest request) => cluster.HasBallots ? CanVote || IsAtomicWithoutVote : !request.Batch.IsToFallback;
+
+    /// <summary>True unless a job needs a ballot that the work lacks.</summary>
+    public bool MayRun(JobRequest request, Job job) => MayRunAtomic(request) || !(cluster.HasBallots ? job.NeedsBallot : job.IsAtomic);
+
+    /// <summary>Has the slot's next round take a ballot. Returns false if that would not help.</summary>
+    public virtual bool TryAskForBallot() => false;
+
+    /// <summary>Returns the ballot that the work has in one of its slots; null if it has none.</summary>
+    public virtual SlotLead? LeadOf(Slot slot) => claim.Lead;
+
+    /// <summary>True if the work has the ballot of one of its slots, or needs none.</summary>
+    public bool IsExclusiveIn(Slot slot) => IsAtomicWithoutVote || LeadOf(slot) is not null;
+
+    /// <summary>True if a key is in a slot that the work has or can get.</summary>
+    public bool Covers(Key key) => SpansSlots || Slot.Of(key) == home;
+
+    /// <summary>Returns the slot of a key that the work <see cref="Covers"/>.</summary>
+    public Slot SlotOf(Key key) => SpansSlots ? Slot.Of(key) : home;
+
+    /// <summary>True if a job may use keys of any slot. Other jobs get copies of the keys in other slots.</summary>
+    public bool LetsSpanSlots(Job job) => SpansSlots && job.MaySpanSlots;
+
+    /// <summary>Makes a slot part of the work, if that needs no waiting. Returns true if its keys may be read.</summary>
+    public virtual bool TryEnter(Slot slot) => slot == home;
+
+    /// <summary>Gets the ballots that the work lacks for some slots, as far as it can.</summary>
+    public virtual ValueTask EnterAsync(IEnumerable<Slot> slots) => default;
+
+    /// <summary>Notes that a job for several slots uses these keys.</summary>
+    public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
+
+    /// <summary>Lets the reads use this node's copies alone, if the proposal can check them. Call it at most once.</summary>
+    public void SaveReadIfPossible()
+    {
+        if (CanVote && claim.Lead is { } lead && parts.Leads.MaySaveRead(cluster, lead))
+        {
+            _digests = new(1);
+        }
+    }
+
+    /// <summary>Has the slot's next round read with a quorum.</summary>
+    public void DistrustOwnCopies() => claim.Lead?.MustRead = true;
+
+    /// <summary>Begins to read a key of a slot that the work has entered.</summary>
+    public DigestRead BeginRead(DigestReads reads, Key key, Deadline deadline)
+    {
+        if (_digests is not null && reads.BeginAlone(key, home) is { Record: { } own } read)
+        {
+            _digests.Add(new KeyDigest(key, own.Digest));
+            NeedsOwners = true;
+            return read;
+        }
+
+        return reads.Begin(key, SlotOf(key), deadline);
+    }
+
+    /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>
+    public virtual bool TryAccept(StoredKey key) => true;
+
+    /// <summary>Notes that an atomic operation has run, so that the owners have to vote on it or confirm the ballot (rule 5).</summary>
+    public void NoteAtomic() => NeedsOwners |= CanVote;
+
+    /// <summary>Has a proposal chosen even without records, if the work has the ballot of a slot (rule 9).</summary>
+    public void RequireVoteIn(Slot slot)
+    {
+        if (LeadOf(slot) is not null)
+        {
+            _mustVote = true;
+            NeedsOwners = true;
+        }
+    }
+
+    /// <summary>Finishes work that has changed nothing. <paramref name="outcome"/>: its outcome if the owners need not be asked.</summary>
+    public Ending Finish(WriteOutcome outcome, Deadline deadline) =>
+        NeedsOwners && NewProposal(deadline) is { Parts.Count: > 0 } proposal ? Ending.Propose(proposal) : Ending.Decided(outcome);
+
+    /// <summary>Finishes work that has records to store.</summary>
+    public ValueTask<Ending> FinishAsync(WriteSet set) => IsVoted ? DraftAsync(set) : new(Ending.Store(set));
+
+    /// <summary>Finishes the retry of a write that <see cref="IsVoted"/>, by proposing its stored record again.</summary>
+    public Ending FinishRetry(Key key, Container record, WriteOptions options, Deadline deadline)
+    {
+        var proposal = NewProposal(deadline);
+        proposal.Repeat(parts.Coordination, key, record, options);
+        return Ending.Propose(proposal);
+    }
+
+    /// <summary>Ends the authority, once the work is done with its keys.</summary>
+    public virtual void Release() { }
+
+    /// <summary>Adds the work's ballots to a proposal. <paramref name="digests"/>: the saved reads of <see cref="Home"/>.</summary>
+    protected abstract void AddBallots(Proposal proposal, KeyDigest[]? digests);
+
+    private async ValueTask<Ending> DraftAsync(WriteSet set)
+    {
+        var proposal = NewProposal(set.Deadline);
+        var draft = await proposal.DraftAsync(parts.Coordination, cluster, set);
+        return draft.Refusal == CopyRefusal.None ? Ending.Propose(proposal) : Ending.Decided(parts.Coordinator.OutcomeOf(draft));
+    }
+
+    private Proposal NewProposal(Deadline deadline)
+    {
+        var proposal = new Proposal(deadline);
+        if (_mustVote)
+        {
+            proposal.IsVoted = true;
+            proposal.Durability = parts.Coordination.Limits.Durability;
+        }
+
+        AddBallots(proposal, _digests?.ToArray());
+        _digests = null; // if a large change takes several proposals, the first one outdates them
+        return proposal;
+    }
+}

@@ -1,0 +1,194 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The Redis jobs of one slot in a round. They run one after the other in memory, and what they have changed is stored together. So any
+/// number of them cost one quorum read for each key, and one quorum write.
+/// </summary>
+/// <remarks>
+/// <see cref="OpenedKeys"/> reads, <see cref="JobRunner"/> runs, and <see cref="PendingCommit"/> stores. They are new in each round. This
+/// object is reused for its keyspace and its lists, which are a third of what a job would allocate otherwise.
+/// </remarks>
+internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
+{
+    private const int RequestsMax = 256;
+    private const int RepliesBytesMax = 4 << 20; // the later jobs of a batch wait for the next round
+    private const int ReusedSizeMax = 32; // entries of its lists, beyond which the work is not kept for another round
+
+    private readonly Keyspace _keys = new(default, parts.Coordination.Random, parts.Limits);
+    private readonly List<JobRequest> _requests = new(1);
+    private readonly List<(Key Key, DigestRead Read)> _reads = new(1);
+    private readonly List<UncommittedReply> _uncommitted = [];
+    private RoundState _round;
+
+    private TimeProvider Time => parts.Coordination.Time;
+
+    /// <summary>Adds a request before the work has begun. Returns false if it has too many.</summary>
+    public bool TryAdd(JobRequest request)
+    {
+        if (_requests.Count == RequestsMax)
+        {
+            return false;
+        }
+
+        _requests.Add(request);
+        Span ??= Spans.Current;
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public override LeadNeed TakeNeed()
+    {
+        if (IsAtHub)
+        {
+            return LeadNeed.None; // it borrows each slot when a job first uses it
+        }
+
+        var need = parts.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
+        foreach (var request in _requests)
+        {
+            foreach (var job in request.Batch.IsToFallback ? [] : request.Jobs)
+            {
+                var own =
+                    job.WantsVote || job.Purpose is SlotPurpose.Snapshot or SlotPurpose.Receipt ? LeadNeed.Ballot
+                    : job.IsWrite || job.Purpose == SlotPurpose.Leader ? LeadNeed.Order
+                    : LeadNeed.None;
+                need = own > need ? own : need;
+            }
+        }
+
+        return need;
+    }
+
+    /// <inheritdoc/>
+    public override void Open(RoundStart round)
+    {
+        _round.Deadline = Admit(round);
+        _keys.Now = round.Now;
+        _keys.Until = (_round.Deadline.Timestamp, Time);
+        _keys.Level = round.Cluster.Topology.Level.Number;
+        _keys.NotesEvents = parts.Streams.AreEventsWanted;
+
+        _round.Opened = new OpenedKeys(Authority, _keys, _reads, _round.Deadline);
+        _round.Commit = new PendingCommit(Authority, _round.Opened, _uncommitted, _round.Deadline);
+        _round.Opened.BeginNamed(_requests, round.Reads);
+    }
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public override async ValueTask<Ending> RunAsync()
+    {
+        // A short request, such as an APPEND, may have a large string written.
+        if (_round.Opened.AwaitsLargeString() && _requests.Exists(static request => request.IsWrite))
+        {
+            _round.WritesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(_round.Deadline.Remaining(Time) / 4, Time));
+            if (!_round.WritesLarge)
+            {
+                return Ending.RunAgain;
+            }
+        }
+
+        await _round.Opened.OpenNamedAsync();
+
+        // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
+        var runner = new JobRunner(Authority, _round.Opened, _round.Commit, _requests, _round.Deadline);
+        foreach (var request in _requests)
+        {
+            if (request.Receipt is { } receipt && !await runner.TryAdmitAsync(request, receipt))
+            {
+                continue;
+            }
+
+            foreach (var job in request.Jobs)
+            {
+                var before = _keys.Journal.Count;
+                var isFull = _round.Commit.IsFull || request.RepliesBytes >= RepliesBytesMax;
+                var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
+                if (outcome.Kind == JobOutcomeKind.Redirected)
+                {
+                    request.RedirectIfUnanswered(outcome.Redirect);
+                }
+
+                if (!outcome.HasReplied || !_round.Commit.TryAdd(request, job, outcome.Reply, before))
+                {
+                    break;
+                }
+            }
+
+            _round.Commit.AddReceiptOf(request);
+        }
+
+        return await _round.Commit.FinishAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override void Conclude(WriteOutcome? outcome) => _round.Commit.Conclude(outcome);
+
+    /// <inheritdoc/>
+    protected override void Close(bool hasFailed)
+    {
+        if (_round.WritesLarge)
+        {
+            parts.LargeWrites.Leave();
+        }
+
+        _round.Commit?.Close(hasFailed); // work may fail before it is opened
+    }
+
+    /// <inheritdoc/>
+    protected override void Answer(Exception? problem)
+    {
+        foreach (var request in _requests)
+        {
+            request.Answer(problem);
+        }
+
+        if (problem is null && _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity <= ReusedSizeMax)
+        {
+            _keys.Clear();
+            _requests.Clear();
+            _reads.Clear();
+            _uncommitted.Clear();
+            _round = default;
+            Span = null;
+            Queues!.Reuse(this);
+        }
+    }
+
+    // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
+    private Deadline Admit(RoundStart round)
+    {
+        var earliest = long.MaxValue;
+        foreach (var request in _requests)
+        {
+            var isCurrent = request.Since == round.Cluster.Topology.SinceOf(request.Slot);
+            var hasTime = Time.GetElapsedTime(round.Timestamp, request.Deadline.Timestamp) >= parts.Coordination.Limits.Timeout / 4;
+            if (!request.TryPass(Authority.Admit(request)) || !isCurrent || !hasTime)
+            {
+                request.Jobs = [];
+                continue;
+            }
+
+            // Without a ballot nothing runs that the sender would send again.
+            request.Receipt = request.Jobs.Length > 0 && Authority.MayRunAtomic(request) ? request.Batch.Receipt : null;
+            earliest = Math.Min(earliest, request.Deadline.Timestamp);
+        }
+
+        return new Deadline(earliest);
+    }
+
+    private struct RoundState
+    {
+        public Deadline Deadline;
+        public OpenedKeys Opened;
+        public PendingCommit Commit;
+        public bool WritesLarge; // true while the work has a place among the large writes
+    }
+}

@@ -1,0 +1,286 @@
+using System.Runtime.InteropServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+using Toystore.Storage;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The records to write for what commands have changed. What is added comes before what is deleted, so that a write which is too large
+/// for one batch and breaks off loses nothing, and every element has its head before it.
+/// </summary>
+/// <param name="cache">The collections in memory.</param>
+/// <param name="random">The source of generations and stamps.</param>
+/// <param name="now">The time of the commands.</param>
+/// <param name="floors">The floors of the slots.</param>
+/// <param name="topology">The topology under which the keys were read.</param>
+internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixTime now, SlotFloors floors, Topology topology)
+{
+    private const int ExpiredMax = 1000; // fields that one round removes beside its own writes
+
+    private List<PlannedWrite>? _elements;
+    private List<PlannedWrite>? _deletes;
+    private List<IEnumerable<PlannedWrite>>? _leftovers;
+
+    /// <summary>The writes that have to be done before any client is answered.</summary>
+    public List<PlannedWrite> Writes { get; } = new(1);
+
+    /// <summary>The messages to publish once the writes are done; null if there are none.</summary>
+    public List<Change.Message>? Messages { get; private set; }
+
+    /// <summary>The keyspace events to announce once the writes are done; null if there are none.</summary>
+    public List<Change.Event>? Events { get; private set; }
+
+    /// <summary>
+    /// The removals of the elements of collections that have ended, made as they are enumerated. No command waits for them. Null if
+    /// there are none.
+    /// </summary>
+    public IEnumerable<PlannedWrite>? Leftovers => _leftovers?.SelectMany(static removals => removals);
+
+    /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>
+    public List<(Key Key, CachedCollection? Cached)> Changed { get; } = new(1);
+
+    /// <summary>
+    /// Plans the writes of a keyspace. The collections in memory count as stored from now on, until <see cref="Revert"/>.
+    /// </summary>
+    public void Add(Keyspace keys)
+    {
+        var removable = ExpiredMax;
+        foreach (var key in keys.Keys)
+        {
+            if (key is { Changes: > 0, Content.Collection: { ExpiredCount: > 0 } hash })
+            {
+                removable -= hash.RemoveExpired(removable);
+            }
+        }
+
+        Events = keys.NotesEvents ? KeyEvents.OfExpiredFields(keys) : null;
+        for (var index = 0; index < keys.Journal.Count; index++)
+        {
+            switch (keys.Journal[index])
+            {
+                case Change.OfElement(StoredKey key, var collection, var before, var after) when collection == key.Found.Collection:
+                    (key.Replaced ??= new(Collection.NameComparer.Instance)).TryAdd((before ?? after)!, before);
+                    break;
+                case Change.Event happened:
+                    (Events ??= []).Add(happened);
+                    break;
+                case Change.Message message:
+                    (Messages ??= []).Add(message);
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        foreach (var key in keys.Keys)
+        {
+            if (key.Changes > 0)
+            {
+                Add((StoredKey)key);
+            }
+        }
+
+        Writes.AddRange(CollectionsMarshal.AsSpan(_elements));
+        Writes.AddRange(CollectionsMarshal.AsSpan(_deletes));
+    }
+
+    /// <summary>
+    /// Returns the test whether the collection in memory has the write of a record, once this node's disk shows it; null if the plan has no
+    /// elements. Other owners may acknowledge long before that. A collection that is loaded meanwhile may lack the write.
+    /// </summary>
+    public Predicate<Key>? KnownRecords() => Writes.Exists(static write => write.Write.Kind == ValueKind.Element) ? KnownAsOfNow() : null;
+
+    /// <summary>
+    /// Takes the changes back in memory after a failed commit, so that no collection has to be loaded again.
+    /// <paramref name="mayBeStored"/>: true if some owner may have them; the next round then reads their records.
+    /// </summary>
+    public void Revert(Keyspace keys, bool mayBeStored)
+    {
+        foreach (var (key, cached) in Changed)
+        {
+            var stored = (StoredKey)keys[key];
+            if (cached is not null && cached != stored.Cached)
+            {
+                cache.Remove(key); // it has taken the place of the one that was found, which has missed arrivals since
+                continue;
+            }
+
+            stored.Cached?.Loads += 1; // from now on, a write that this node's disk shows late counts as an arrival
+        }
+
+        foreach (var write in Writes)
+        {
+            write.Collection?.NoteStored(write.Key, write.Element, write.Before);
+        }
+
+        keys.UndoTo(0);
+        foreach (var write in mayBeStored ? Writes : [])
+        {
+            cache.NoteArrival(write.Key);
+        }
+    }
+
+    private Predicate<Key> KnownAsOfNow()
+    {
+        if (Changed is [(_, { } only)])
+        {
+            var loads = only.Loads;
+            return record => ElementKeys.Has(record.Span) && IsAsPlanned((only, loads));
+        }
+
+        var all = Changed.ToDictionary(static each => each.Key, static each => (each.Cached, each.Cached?.Loads ?? 0));
+        return record => ElementKeys.TryGetCollection(record, out var key) && IsAsPlanned(all.GetValueOrDefault(key));
+
+        static bool IsAsPlanned((CachedCollection? Cached, int Loads) planned) =>
+            planned.Cached is { Entry: not null } cached && cached.Loads == planned.Loads;
+    }
+
+    private static PlannedWrite Removal(ElementRecords records, Element element) => new(records.KeyOf(element), Covering(null, element));
+
+    // A removal covers only the versions that were seen, so a concurrent write of the element stays.
+    private static ClientWrite Covering(Value? value, Element? before)
+    {
+        var seen = before is null || before.Dot == default ? default : VersionVector.Of(before.Dot);
+        foreach (var dot in before?.EarlierDots ?? [])
+        {
+            seen = seen.With(dot);
+        }
+
+        var covers = value is not null || seen.IsEmpty ? Coverage.Held : Coverage.Seen;
+        return new ClientWrite(value, seen, covers, RequestId: null, Above: default) { Kind = ValueKind.Element };
+    }
+
+    private void Add(StoredKey key)
+    {
+        var (old, collection) = (key.Cached, key.Content.Collection);
+        if (collection is not null && collection == old?.Collection)
+        {
+            foreach (var (named, before) in key.Replaced ?? [])
+            {
+                AddElement(old, before, collection.FindStored(named.Name.Span));
+            }
+
+            AddHead(key, old, key.Head!);
+            return;
+        }
+
+        if (collection is { Count: > 0 })
+        {
+            // The new collection enters the cache before it is stored, so that it misses no element that arrives meanwhile.
+            var created = new CachedCollection(key.Key, [random.Next()], collection, topology.SinceOf(Slot.Of(key.Key)))
+            {
+                IsLoaded = true,
+                WholeUnder = 0,
+            };
+            cache.Add(created);
+            foreach (var element in collection.All)
+            {
+                AddElement(created, old?.Collection.FindStored(element.Name.Span), element, isOfOther: true);
+            }
+
+            AddHead(key, created, new CollectionHead(collection.Type, created.Generations));
+        }
+        else
+        {
+            AddKey(key, key.Content.String, ValueKind.Bytes, null);
+        }
+
+        // An expired collection is left to the purge: the other side of a partition may have given it more time.
+        if (old is not null && key.Found.Collection is not null)
+        {
+            AddLeftovers(old, key.Replaced ?? [], collection);
+        }
+    }
+
+    // A name that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
+    private void AddLeftovers(CachedCollection old, Dictionary<Element, Element?> replaced, Collection? next)
+    {
+        var ended = old.Collection.Stored.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values.OfType<Element>());
+        var removed = next is { Count: > 0 } ? ended.Where(element => next.Find(element.Name.Span) is null).ToList() : ended;
+        (_leftovers ??= []).Add(removed.Select(element => Removal(old.Records, element)));
+    }
+
+    // `isOfOther`: true if the element before belongs to the collection that this one replaces.
+    private void AddElement(CachedCollection cached, Element? before, Element? after, bool isOfOther = false)
+    {
+        if ((after ?? before) is not { } named)
+        {
+            return;
+        }
+
+        var record = cached.Records.KeyOf(named);
+        after?.Stamp = random.Next();
+        var write = Covering(after is null ? null : ElementRecords.ValueOf(after, cached.Generations[0]), before);
+        var planned = new PlannedWrite(record, write)
+        {
+            Collection = cached,
+            Before = isOfOther ? null : before,
+            Element = after,
+        };
+        (after is null ? _deletes ??= [] : _elements ??= []).Add(planned);
+        cached.NoteStored(record, planned.Before, after);
+    }
+
+    // The head of an empty collection stays as long as elements may arrive that it alone would show.
+    private void AddHead(StoredKey key, CachedCollection cached, CollectionHead head)
+    {
+        var awaitsUntil = head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
+        var (isWhole, awaits) = (cached.WholeUnder is not null, awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)]);
+        if (cached.Collection.Count == 0 && isWhole && !awaits)
+        {
+            AddKey(key, null, ValueKind.Bytes, null);
+            return;
+        }
+
+        var expiresAt = key.Content.CollectionExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
+        var next = head with
+        {
+            Digest = isWhole ? cached.Digest : null,
+            AwaitsUntil = awaits ? awaitsUntil : default,
+            ExpiresAt = expiresAt,
+            FieldsEndAt = isWhole && !awaits && !(expiresAt <= cached.Collection.EndsAt) ? cached.Collection.EndsAt : null,
+            ExpirySetAt =
+                expiresAt == head.ExpiresAt
+                    ? head.ExpirySetAt
+                    : new UnixTime(Math.Max(now.Milliseconds, head.ExpirySetAt.Milliseconds + 1)),
+        };
+        AddKey(key, next.ToValue(), ValueKind.Collection, cached);
+    }
+
+    private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached)
+    {
+        Changed.Add((key.Key, cached));
+        if (kind == ValueKind.Bytes && MergingCounter.Replacing(key.Record, value, HybridTime.At(now), now) is { } counter)
+        {
+            (value, kind) = (counter, ValueKind.Counter);
+        }
+
+        if (value is not null || !key.Record.Siblings.IsEmpty || key.IsUnread)
+        {
+            var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
+            var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind };
+            (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
+        }
+    }
+}
+
+/// <summary>The write of one record.</summary>
+internal sealed record PlannedWrite(Key Key, ClientWrite Write)
+{
+    /// <summary>The element in memory that is written, and has to learn its dot; null for any other write.</summary>
+    public Element? Element { get; init; }
+
+    /// <summary>The element that <see cref="Collection"/> had before; null if it had none.</summary>
+    public Element? Before { get; init; }
+
+    /// <summary>The collection in memory that counts the write as stored; null if none does.</summary>
+    public CachedCollection? Collection { get; init; }
+
+    /// <summary>Returns the place of the record, given its slot.</summary>
+    public StoreKey PlaceIn(Slot slot) => new(StoreArea.Data, slot, Key);
+}

@@ -1,0 +1,190 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>A conditional write or an update: reads its record with a strict quorum, and writes what follows from that.</summary>
+internal sealed class ConditionalWork(
+    LeaderParts parts,
+    ClusterSnapshot cluster,
+    Key key,
+    Value? value,
+    WriteOptions options,
+    Deadline deadline
+) : RecordWork(parts, cluster, key, options, deadline)
+{
+    private DigestRead _read;
+    private WriteOutcome? _decided; // the outcome of an operation that writes nothing, if the owners confirm the ballot
+    private ContextToken _context; // of a write that is voted on
+
+    /// <summary>The role in which this node is asked.</summary>
+    public required LeaderRole Role { get; init; }
+
+    /// <summary>The node that has to run the operation; null if none was named.</summary>
+    public Redirect? Redirect { get; private set; }
+
+    /// <summary>The versions that the client's context covers.</summary>
+    public required VersionVector Seen { get; init; }
+
+    /// <summary>The versions that <see cref="Precondition.Unchanged"/> names.</summary>
+    public required VersionVector Since { get; init; }
+
+    private bool IsLastWrite => (Options.Policy ?? Cluster.Topology.PolicyFor(Key)) == ConflictPolicy.LastWriteWins;
+
+    private int ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;
+
+    /// <inheritdoc/>
+    public override LeadNeed TakeNeed() => !IsAtHub || Queues!.BelongsToHub(Slot, Role) ? LeadNeed.Ballot : LeadNeed.None;
+
+    /// <inheritdoc/>
+    protected override void BeginRead(DigestReads reads)
+    {
+        if (Authority.IsExclusiveIn(Slot))
+        {
+            Authority.SaveReadIfPossible();
+            _read = Authority.BeginRead(reads, Key, Deadline);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Conclude(WriteOutcome? outcome) =>
+        base.Conclude(
+            !IsProposed ? outcome
+            : _decided is not null ? (outcome is WriteOutcome.Done ? _decided : outcome as WriteOutcome.NotDone)
+            : outcome is WriteOutcome.Done done ? done with { Context = _context }
+            : outcome
+        );
+
+    /// <inheritdoc/>
+    protected override async ValueTask<Ending> PlanAsync()
+    {
+        var admission = Authority.Admit(Role);
+        if (admission is not Admission.Admitted)
+        {
+            Redirect = (admission as Admission.Redirected)?.To;
+            return admission is Admission.Refused(var reason) ? Ending.Decided(reason) : Ending.RunAgain;
+        }
+
+        Authority.NoteAtomic();
+        var reading = _read.Record is { } agreed
+            ? new QuorumReading(agreed, ReadsNeeded, 0, "")
+            : await Parts.Coordinator.Reader.ReadAsync(Cluster, Key, ReadsNeeded, sloppy: false, Deadline, CancellationToken.None);
+        if (reading.Container is not { } current)
+        {
+            return Ending.Decided(
+                await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
+                    ? null
+                    : reading.Transient
+                        ?? new WriteOutcome.NotDone(
+                            NotDoneReason.Unavailable,
+                            $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
+                        )
+            );
+        }
+
+        var isRetry = Options.RequestId is { } id && Presentation.WrittenBy(id, current) is not null;
+        var now = Parts.Coordination.Time.GetUtcNow();
+        if (
+            !isRetry
+            && Options.Precondition is { } condition
+            && !Presentation.Meets(current, condition, Since, UnixTime.From(now), IsLastWrite)
+        )
+        {
+            return Decide(new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
+        }
+
+        if (Options.Update is { } update)
+        {
+            return await PlanUpdateAsync(update, current, reading.Answers, now);
+        }
+
+        if (isRetry && Authority.IsVoted)
+        {
+            var written = Presentation.WrittenBy(Options.RequestId!.Value, current)!.Dot;
+            _context = ContextOf(Presentation.SeenByWriter(current, written, Seen.Join(Since), isLastWrite: false));
+            return WithTimeout(Authority.FinishRetry(Key, current, Options, Deadline));
+        }
+
+        // The retry of a write that is stored already must replace no more than the first try did: versions that have come beside it
+        // since have passed no check.
+        var replaced = Seen.Join(isRetry ? Since : current.Context);
+        var covers =
+            !isRetry ? Coverage.Read
+            : IsLastWrite ? Coverage.All
+            : Coverage.Seen;
+        var write = new ClientWrite(value, replaced, covers, Options.RequestId, default);
+        return await WriteAsync(write, current, now);
+    }
+
+    // Ends the operation without a write. What it has read counts only if no other node has become the leader.
+    private Ending Decide(WriteOutcome outcome)
+    {
+        _decided = outcome;
+        return WithTimeout(Authority.Finish(outcome, Deadline));
+    }
+
+    private async ValueTask<Ending> WriteAsync(ClientWrite write, Container current, DateTimeOffset now)
+    {
+        var set = SetOf(Parts.Coordinator.KeepingShares(write, current, now), write.Value, isAtomic: true);
+        var ending = await Authority.FinishAsync(set);
+        if (ending.Kind == EndingKind.Propose)
+        {
+            _context = ContextOf(ending.Proposal.Context);
+        }
+
+        return WithTimeout(ending);
+    }
+
+    private ContextToken ContextOf(VersionVector seen) => Options.OmitsContext ? default : Coordinator.Token(Cluster, Slot, seen);
+
+    private async ValueTask<Ending> PlanUpdateAsync(Update update, Container current, int answers, DateTimeOffset now)
+    {
+        if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
+        {
+            return Decide(new WriteOutcome.Invalid(Presentation.HoldsCollection));
+        }
+
+        var values = Presentation.Values(current, IsLastWrite ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings, UnixTime.From(now));
+        if (values.Length > 1)
+        {
+            return Decide(
+                new WriteOutcome.NotDone(
+                    NotDoneReason.TooManySiblings,
+                    $"The key has {values.Length} concurrent values, and an update needs one: read them, and write one with their context first."
+                )
+            );
+        }
+
+        (var updated, Result, var problem) = update.ApplyTo(values.Length == 0 ? null : values[0], now);
+        var limits = Parts.Coordination.Limits;
+        if (Result is null)
+        {
+            return Decide(CannotAdd(problem));
+        }
+
+        if (updated?.Bytes.Length > limits.ValueBytesMax)
+        {
+            return Decide(
+                new WriteOutcome.NotDone(
+                    NotDoneReason.TooLarge,
+                    $"The value would have {updated.Value.Bytes.Length} bytes; this cluster's limit is {limits.ValueBytesMax}."
+                )
+            );
+        }
+
+        if (!Result.IsChanged)
+        {
+            return Decide(
+                new WriteOutcome.Done(Coordinator.Token(Cluster, Slot, current.Context), answers, Options.Durability ?? limits.Durability)
+            );
+        }
+
+        var write = new ClientWrite(updated, current.Context, Coverage.Read, null, default);
+        return await WriteAsync(write, current, now);
+    }
+}

@@ -1,0 +1,107 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>Runs a job once, on the keys that are open. It never waits, and undoes a job that cannot reply.</summary>
+/// <param name="authority">The authority of the job's work.</param>
+/// <param name="keys">The open keys.</param>
+/// <param name="commit">The pending commit of the job's work.</param>
+internal readonly struct JobExecution(Authority authority, Keyspace keys, PendingCommit commit)
+{
+    /// <summary>Gives the next runs the rights of a job's user. Returns false if this node does not know the user.</summary>
+    public bool TryActAsUserOf(Job job)
+    {
+        var access = authority.Cluster.Topology.Access;
+        keys.Permit = job.User is { } name && access.Find(name) is { IsOn: true } user ? access.PermitOf(user) : null;
+        return job.User is null || keys.Permit is not null;
+    }
+
+    /// <summary>Runs a job. <paramref name="isBrief"/>: true on a thread that serves sockets, where a long job is cut short.</summary>
+    public JobOutcome Run(Job job, ulong seed, bool isBrief)
+    {
+        var before = keys.Journal.Count;
+        var foreign = job.Foreign.Count == 0 ? [] : ForeignKeysOf(job, authority, keys);
+        try
+        {
+            job.Footprint?.Clear();
+            keys.KeysRead = job.Footprint?.Read;
+            keys.BeginJob(seed, isBrief);
+            foreach (var key in foreign)
+            {
+                keys.Open(key);
+            }
+
+            return HasReserved(job.Keys) ? JobOutcome.Replied(Errors.ReservedKey) : RunCommands(job);
+        }
+        catch (KeysNeededException needed)
+        {
+            keys.UndoTo(before);
+            return HasReserved([.. needed.Keys]) ? JobOutcome.Replied(Errors.ReservedKey) : JobOutcome.NeedsKeys(needed.Keys);
+        }
+        catch (OrderNeededException needed)
+        {
+            keys.UndoTo(before);
+            commit.SortAfterwards(needed);
+            return JobOutcome.NextRound;
+        }
+        catch (LongJobException)
+        {
+            keys.UndoTo(before);
+            _ = keys.TakeRefusals();
+            return JobOutcome.NeedsThread;
+        }
+        finally
+        {
+            keys.KeysRead = null;
+            foreach (var key in foreign)
+            {
+                keys.Close(key.Key);
+            }
+        }
+    }
+
+    private static bool HasReserved(ReadOnlySpan<Key> keys)
+    {
+        foreach (var key in keys)
+        {
+            if (ElementKeys.Has(key.Span))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static OpenKey[] ForeignKeysOf(Job job, Authority authority, Keyspace keys) =>
+        [
+            .. job
+                .Foreign.Where(given => authority.SpansSlots ? keys.IfOpen(given.Key) is null : !authority.Covers(given.Key))
+                .Select(static given => new OpenKey(given.Key, NodeCommands.ContentOf(given.Dump) ?? default) { IsForeign = true }),
+        ];
+
+    private JobOutcome RunCommands(Job job)
+    {
+        keys.Need(job.Keys);
+        if (!job.IsTransaction)
+        {
+            // A key that has changed gets its next version only from the commit.
+            var request = job.Commands[0];
+            var lacksVersion = job.Keys is [var only] && NodeCommands.AsksVersion(request) && keys[only].Changes > 0;
+            return lacksVersion ? JobOutcome.NextRound : JobOutcome.Replied(keys.Run(request));
+        }
+
+        foreach (var watched in job.Watched)
+        {
+            var key = keys[watched.Key];
+            if (key.Changes > 0 || key.Version != watched.Version)
+            {
+                return JobOutcome.Replied(Reply.NullArray.Instance);
+            }
+        }
+
+        return JobOutcome.Replied(keys.RunAll(job.Commands));
+    }
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>The result of running a job. Unless it has replied, the job has changed nothing.</summary>
+internal readonly struct JobOutcome
+{
+    private readonly object? _subject;
+
+    private JobOutcome(JobOutcomeKind kind, object? subject) => (Kind, _subject) = (kind, subject);
+
+    /// <summary>The outcome of a job that has to be sent again.</summary>
+    public static JobOutcome NextRound => new(JobOutcomeKind.NextRound, null);
+
+    /// <summary>The outcome of a job that takes too long for a thread that serves sockets.</summary>
+    public static JobOutcome NeedsThread => new(JobOutcomeKind.NeedsThread, null);
+
+    /// <summary>The kind of result.</summary>
+    public JobOutcomeKind Kind { get; }
+
+    /// <summary>True if the job has a <see cref="Reply"/>.</summary>
+    public bool HasReplied => Kind == JobOutcomeKind.Replied;
+
+    /// <summary>The reply of <see cref="JobOutcomeKind.Replied"/>.</summary>
+    public Reply Reply => (Reply)_subject!;
+
+    /// <summary>The destination of <see cref="JobOutcomeKind.Redirected"/>.</summary>
+    public Redirect Redirect => (Redirect)_subject!;
+
+    /// <summary>The keys of <see cref="JobOutcomeKind.NeedsKeys"/>.</summary>
+    public IReadOnlyList<Key> Missing => (IReadOnlyList<Key>)_subject!;
+
+    /// <summary>Returns the outcome of a job that has run, or has been refused.</summary>
+    public static JobOutcome Replied(Reply reply) => new(JobOutcomeKind.Replied, reply);
+
+    /// <summary>Returns the outcome of a job that another node has to run.</summary>
+    public static JobOutcome Redirected(Redirect to) => new(JobOutcomeKind.Redirected, to);
+
+    /// <summary>Returns the outcome of a job that uses keys which are not open.</summary>
+    public static JobOutcome NeedsKeys(IReadOnlyList<Key> missing) => new(JobOutcomeKind.NeedsKeys, missing);
+
+    /// <summary>Returns the outcome of a job that was not admitted.</summary>
+    public static JobOutcome Denied(Admission admission) =>
+        admission switch
+        {
+            Admission.Postponed => NextRound,
+            Admission.Redirected(var to) => Redirected(to),
+            Admission.Refused(var reason) => Replied(Errors.Of(reason)),
+            _ => throw new UnreachableException(),
+        };
+}
+
+/// <summary>The kinds of <see cref="JobOutcome"/>. <see cref="JobRunner"/> deals with the last two itself.</summary>
+internal enum JobOutcomeKind : byte
+{
+    /// <summary>The job has a reply, which may be an error.</summary>
+    Replied,
+
+    /// <summary>The sender has to send the job again, with the later jobs of its batch.</summary>
+    NextRound,
+
+    /// <summary>Another node has to run the job.</summary>
+    Redirected,
+
+    /// <summary>The job can run again once more keys are open.</summary>
+    NeedsKeys,
+
+    /// <summary>The job can run again on a thread for long work.</summary>
+    NeedsThread,
+}

@@ -1,0 +1,91 @@
+using Toystore.Commands;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>A batch of jobs at its leader.</summary>
+internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadline deadline) : Completion<JobResult>
+{
+    /// <summary>The slot for which the sender has chosen this node.</summary>
+    public Slot Slot => slot;
+
+    /// <summary>The role in which this node is asked.</summary>
+    public LeaderRole Role => batch.Role;
+
+    /// <summary>The node that has to run the jobs; null if none was named.</summary>
+    public Redirect? Redirect { get; private set; }
+
+    /// <summary>The batch.</summary>
+    public JobBatch Batch => batch;
+
+    /// <summary>The number of the topology in which the slot last changed, by which the sender has chosen this node.</summary>
+    public ulong Since => since;
+
+    /// <summary>The deadline of the sender.</summary>
+    public Deadline Deadline => deadline;
+
+    /// <summary>The jobs that its round runs: all, or none if it has to be sent again.</summary>
+    public Job[] Jobs { get; set; } = batch.Jobs;
+
+    /// <summary>The replies so far.</summary>
+    public List<Reply> Replies { get; } = new(batch.Jobs.Length);
+
+    /// <summary>True if one of its jobs has changed a key.</summary>
+    public bool HasChanged { get; set; }
+
+    /// <summary>An upper bound for the size of the replies so far, in bytes.</summary>
+    public long RepliesBytes { get; set; }
+
+    /// <summary>The receipt that its round checks and stores; null for none.</summary>
+    public Receipt? Receipt { get; set; }
+
+    /// <summary>True if any of <see cref="Jobs"/> may change keys.</summary>
+    public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
+
+    /// <summary>True if any of <see cref="Jobs"/> is voted on where that is possible.</summary>
+    public bool WantsVote => Array.Exists(Jobs, static job => job.WantsVote);
+
+    /// <summary>Returns true if the batch is admitted. Otherwise notes its redirect, or the refusal of its first job.</summary>
+    public bool TryPass(Admission admission)
+    {
+        if (admission is Admission.Redirected(var to))
+        {
+            RedirectIfUnanswered(to);
+        }
+        else if (admission is Admission.Refused(var reason))
+        {
+            Replies.Add(Errors.Of(reason));
+        }
+
+        return admission is Admission.Admitted;
+    }
+
+    /// <summary>Names the node that has to run the next job. If earlier jobs have replies, it is named when that job comes again.</summary>
+    public void RedirectIfUnanswered(Redirect to) => Redirect = Replies.Count == 0 ? to : null;
+
+    /// <summary>Completes the request with its replies, or with an exception if there is one.</summary>
+    public void Answer(Exception? problem)
+    {
+        for (var index = 0; index < Replies.Count; index++)
+        {
+            Jobs[index].Footprint?.IsKnown = Replies[index] is not (Reply.Needs or Reply.Error { Cause: not null });
+        }
+
+        if (problem is null)
+        {
+            Complete(new JobResult(Replies, Redirect));
+        }
+        else
+        {
+            Fail(problem);
+        }
+    }
+}
+
+/// <summary>The result of a <see cref="JobRequest"/>.</summary>
+/// <param name="Replies">The replies of the first jobs. Those after them have not run.</param>
+/// <param name="Redirect">The node that has to run the jobs, if none has run here; otherwise null.</param>
+internal readonly record struct JobResult(IReadOnlyList<Reply> Replies, Redirect? Redirect = null);

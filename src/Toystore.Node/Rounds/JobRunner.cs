@@ -1,0 +1,309 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// Brings each job of a <see cref="CommandWork"/> to its outcome, in one round. It checks that the job's keys were read with the quorum
+/// that it needs, and runs the job again whenever it has missed keys or has needed another thread.
+/// </summary>
+/// <param name="authority">The authority under which the jobs run.</param>
+/// <param name="opened">The keys.</param>
+/// <param name="commit">The changes of the jobs so far.</param>
+/// <param name="requests">The batches of the work.</param>
+/// <param name="deadline">The deadline of the work.</param>
+internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingCommit commit, List<JobRequest> requests, Deadline deadline)
+{
+    private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
+
+    private static readonly Reply TooManyKeys = new Reply.Error(
+        "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
+    );
+
+    private static readonly Reply TooFewOwners = Errors.Of(
+        ErrorCause.Unavailable,
+        "Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
+    );
+
+    private static readonly Reply NoThread = Errors.Of(
+        ErrorCause.Busy,
+        "The leader of the slot is busy with other long scripts or commands; nothing was done."
+    );
+
+    private static readonly Reply UnknownUser = Errors.Of(
+        ErrorCause.Busy,
+        "The node that runs the script does not know its user, who is new or was removed; nothing was done."
+    );
+
+    private KeyScout? _scout; // null until a job has missed keys
+
+    private LeaderParts Parts => authority.Parts;
+
+    private TimeProvider Time => Parts.Coordination.Time;
+
+    private Keyspace Keys => opened.Keys;
+
+    private JobExecution Execution => new(authority, Keys, commit);
+
+    private Reply NoQuorum => (authority.Refusal ?? opened.Transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
+
+    /// <summary>Checks a batch's receipt. Returns false if the batch has run or is void, or if the receipt cannot be read now.</summary>
+    public async ValueTask<bool> TryAdmitAsync(JobRequest request, Receipt receipt)
+    {
+        if (opened.Receipts?.Find(receipt) is null)
+        {
+            await opened.TryOpenAsync([receipt.Key], deadline);
+        }
+
+        return request.TryPass(authority.Admit(request, request.Jobs[0], receipt.Slot))
+            && authority.TryEnter(receipt.Slot)
+            && opened.Receipts?.Find(receipt) is { } open
+            && (open.Admits(receipt) || request.Jobs[0].Purpose == SlotPurpose.Receipt);
+    }
+
+    /// <summary>Runs a job until it has replied, is redirected, or has to wait for the next round.</summary>
+    public ValueTask<JobOutcome> RunAsync(JobRequest request, Job job) =>
+        job.Purpose == SlotPurpose.None ? RunOnKeysAsync(request, job) : RunOnSlotAsync(request, job);
+
+    private static Certainty CertaintyNeededBy(JobRequest request, Job job) =>
+        job.IsAtomic ? Certainty.Strict
+        : job.OnlyWrites ? Certainty.Alone
+        : request.Batch.AcceptsStale && job.MayBeStale ? Certainty.Stale
+        : Certainty.Sloppy;
+
+    private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<JobOutcome> RunOnKeysAsync(JobRequest request, Job job)
+    {
+        if (request.Role == LeaderRole.Borrower)
+        {
+            authority.NoteUse(job.Keys);
+        }
+
+        if (!Execution.TryActAsUserOf(job))
+        {
+            return JobOutcome.Replied(UnknownUser);
+        }
+
+        var needed = CertaintyNeededBy(request, job);
+        var attempts = new Attempts { Seed = Parts.Coordination.Random.Next() };
+        while (true)
+        {
+            // A stale read must not fail because this node lacks the key of another job.
+            var certainty = needed == Certainty.Stale && opened.Certainty < Certainty.Sloppy ? opened.CertaintyOf(job) : opened.Certainty;
+            if (certainty < needed || !authority.MayRun(request, job))
+            {
+                return JobOutcome.Replied(NoQuorum);
+            }
+
+            // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
+            if (opened.Certainty < Certainty.Strict && authority.NeedsOwners)
+            {
+                authority.DistrustOwnCopies();
+                return JobOutcome.NextRound;
+            }
+
+            var before = Keys.Journal.Count;
+            var run = attempts.IsLong ? await RunAsideAsync(job, attempts.Seed) : Execution.Run(job, attempts.Seed, isBrief: true);
+            if (run.Kind == JobOutcomeKind.NeedsThread)
+            {
+                attempts.IsLong = true;
+                continue;
+            }
+
+            if (Keys.HasTurnedAtomic && (opened.Certainty < Certainty.Strict || !authority.MayRunAtomic(request)))
+            {
+                Keys.UndoTo(before);
+                return authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
+            }
+
+            if (run.HasReplied)
+            {
+                if (needed == Certainty.Alone && certainty < Certainty.Sloppy && !await MayMergeAsync(request, job, before))
+                {
+                    Keys.UndoTo(before);
+                    return JobOutcome.Replied(NoQuorum);
+                }
+
+                Report(job);
+                return needed == Certainty.Stale && certainty == Certainty.Stale ? JobOutcome.Replied(new Reply.Stale(run.Reply)) : run;
+            }
+
+            _ = Keys.TakeRefusals(); // the run that replies reports them
+            var outcome = run.Kind == JobOutcomeKind.NeedsKeys ? CheckMissing(request, job, run.Missing) : run;
+            if (outcome.Kind != JobOutcomeKind.NeedsKeys)
+            {
+                return outcome;
+            }
+
+            // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
+            attempts.Misses++;
+            attempts.OpenUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
+            if (!await TryOpenAsync(job, outcome.Missing, attempts))
+            {
+                return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
+            }
+        }
+    }
+
+    private async Task<JobOutcome> RunAsideAsync(Job job, ulong seed)
+    {
+        var run = JobOutcome.Replied(NoThread);
+        var beginBy = Deadline.After(deadline.Remaining(Time) / 2, Time);
+        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, seed, isBrief: false), beginBy);
+        return run;
+    }
+
+    // True if a merging write that has run without a read quorum may be answered. Its changes begin at this index of the journal.
+    private async ValueTask<bool> MayMergeAsync(JobRequest request, Job job, int firstChange)
+    {
+        if (UnconfirmedReads.HasSource(job, Keys))
+        {
+            return false;
+        }
+
+        // A write needs W nodes even if it changes nothing. Otherwise a node that is cut off would acknowledge every removal.
+        var hasChanged = Keys.Journal.Count > firstChange;
+        if (hasChanged || UnconfirmedReads.FirstOf(job.Keys.ToArray(), Keys) is not { } unread)
+        {
+            return true;
+        }
+
+        unread.IsOnWritableSide ??= await Parts.Opener.IsOnWritableSideAsync(authority.Cluster, Slot.Of(unread.Key), request.Deadline);
+        return unread.IsOnWritableSide.Value;
+    }
+
+    // Logs the commands that a job's scripts were refused, and counts its hits and misses.
+    private void Report(Job job)
+    {
+        if (Keys.TakeRefusals() is { } refusals)
+        {
+            Parts.Refused(job.User!, refusals);
+        }
+
+        Parts.Coordination.Counters.CountLookups(Keys.Lookups);
+    }
+
+    // Returns NeedsKeys if this round may open the keys that a job has missed, and otherwise the job's outcome.
+    private JobOutcome CheckMissing(JobRequest request, Job job, IReadOnlyList<Key> missing)
+    {
+        if (opened.HasFailedToOpen(missing))
+        {
+            return JobOutcome.NextRound;
+        }
+
+        if (!authority.LetsSpanSlots(job) && KeysOutside(request.Slot, missing) is { Count: > 0 } foreign)
+        {
+            // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
+            var isForHub = authority.Cluster.HasBallots && job.MaySpanSlots && !job.Keys.IsEmpty;
+            return isForHub ? JobOutcome.Redirected(Redirect.ToHub) : JobOutcome.Replied(new Reply.Needs(foreign));
+        }
+
+        foreach (var key in missing)
+        {
+            var admission = authority.Admit(request, job, authority.SlotOf(key));
+            if (admission is not Admission.Admitted)
+            {
+                return JobOutcome.Denied(admission);
+            }
+        }
+
+        if (opened.ExcessOf(missing) is { } excess)
+        {
+            // The keys of a later job may fit once it has a round to itself.
+            var isFirst = ReferenceEquals(job, requests[0].Jobs.FirstOrDefault());
+            return isFirst ? JobOutcome.Replied(excess) : JobOutcome.NextRound;
+        }
+
+        return JobOutcome.NeedsKeys(missing);
+    }
+
+    // Opens the keys that a job has missed, with those that later jobs are likely to miss. Returns false if the time is up.
+    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Attempts attempts)
+    {
+        var until = attempts.OpenUntil!.Value;
+        if (attempts.Misses > RunsInAnyCase && until.HasPassed(Time))
+        {
+            return false;
+        }
+
+        var scouted = attempts.IsLong ? [] : (_scout ??= NewScout()).KeysFrom(job, attempts.Seed);
+        var isInTime = await opened.TryOpenAsync(missing.Concat(scouted), until);
+        if (isInTime && authority.LetsSpanSlots(job))
+        {
+            authority.NoteUse([.. missing]);
+        }
+
+        return isInTime;
+    }
+
+    private KeyScout NewScout()
+    {
+        var until = Deadline.After(deadline.Remaining(Time) / 4, Time);
+        Job[] jobs = [.. requests.SelectMany(static request => request.Jobs)];
+        return new KeyScout(jobs, Keys, Execution, mustStop: () => commit.IsFull || until.HasPassed(Time));
+    }
+
+    // Runs a job that is about a slot, and uses no key.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<JobOutcome> RunOnSlotAsync(JobRequest request, Job job)
+    {
+        await authority.EnterAsync([request.Slot]);
+        var admission = authority.Admit(request, job, request.Slot);
+        return admission is Admission.Admitted ? JobOutcome.Replied(ReplyAboutSlot(request, job)) : JobOutcome.Denied(admission);
+    }
+
+    private Reply ReplyAboutSlot(JobRequest request, Job job)
+    {
+        var hasQuorum = authority.IsExclusiveIn(request.Slot) && opened.Certainty == Certainty.Strict;
+        switch (job.Purpose)
+        {
+            case SlotPurpose.Leader:
+                return Reply.Of([Reply.Of((long)authority.Cluster.Self.Value), Reply.Of(authority is Borrowed)]);
+            case SlotPurpose.Recovery:
+                authority.RequireVoteIn(request.Slot);
+                return Reply.Ok;
+            case SlotPurpose.Receipt when hasQuorum && request.Receipt is { } receipt:
+                authority.NoteAtomic();
+                return opened.Receipts!.Settle(receipt);
+            case SlotPurpose.Snapshot when hasQuorum:
+                return ReplyAboutSnapshot(request, job);
+            default:
+                return NoQuorum;
+        }
+    }
+
+    private Reply ReplyAboutSnapshot(JobRequest request, Job job)
+    {
+        try
+        {
+            var tenure = new Tenure(request.Since, authority.LeadOf(request.Slot));
+            var reply = SnapshotJobs.Answer(Parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
+            if (mustConfirm)
+            {
+                authority.NoteAtomic();
+            }
+
+            return reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+    }
+
+    // The state that the runs of one job share.
+    private struct Attempts
+    {
+        public ulong Seed; // so that each run draws the same random numbers
+        public bool IsLong;
+        public int Misses;
+        public Deadline? OpenUntil; // null until it has missed keys
+    }
+}

@@ -1,0 +1,286 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.
+/// </summary>
+internal sealed class KeyOpener(
+    CoordinationParts parts,
+    Coordinator coordinator,
+    CollectionCache cache,
+    CollectionLoader loader,
+    CollectionTidier tidier
+)
+{
+    private const int LargeCount = 2048; // elements, from which on a load holds up only its own key
+    private static readonly TimeSpan UntilLarge = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>
+    /// Opens a key that no other work of this node has open. <paramref name="agreed"/>: its record, if a strict quorum is known to have
+    /// that. Returns null if it has to be tried again: it is still being loaded, or its slot has changed.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<StoredKey?> OpenAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        Slot slot,
+        Container? agreed,
+        DateTimeOffset now,
+        Deadline deadline
+    )
+    {
+        if (
+            (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline))
+            is not var (record, certainty, transient)
+        )
+        {
+            return null;
+        }
+
+        // One owner cannot say that a key does not exist.
+        var ifAbsent = certainty == Certainty.Stale ? Certainty.Alone : certainty;
+        var moment = UnixTime.From(now);
+        if (CollectionHead.Of(record, moment) is not { } head)
+        {
+            cache.Remove(key);
+            var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
+            return new StoredKey(key, new KeyContent(value), record, value is null ? ifAbsent : certainty)
+            {
+                Version = VersionOf(record, value is not null, 0),
+                IsUnread = certainty < Certainty.Sloppy,
+                HasHiddenValue = value is null && Presentation.Values(record, ConflictPolicy.Siblings, moment).Length > 0,
+                Transient = transient,
+            };
+        }
+
+        var (isAlive, since) = (head.IsAlive(moment), cluster.Topology.SinceOf(slot));
+        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        {
+            cache.Add(cached = new CachedCollection(key, head.Generations, new Collection(head.Type), since));
+        }
+
+        var wasLoaded = cached.IsLoaded;
+        if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, deadline))
+        {
+            return null;
+        }
+
+        cached.Collection.HideExpired(moment);
+        var isUntidy = cached.Collection is { Count: 0 } or { ExpiredCount: > 0 };
+        if (isAlive && isUntidy)
+        {
+            tidier.Note(key);
+        }
+
+        certainty = isAlive && cached.Collection.Count > 0 ? certainty : ifAbsent;
+        var isWhole = cached.WholeUnder is not null;
+        var content = isAlive ? new KeyContent(null, cached.Collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        return new StoredKey(key, content, record, isAlive && !isWhole && certainty > Certainty.Sloppy ? Certainty.Alone : certainty)
+        {
+            Head = head,
+            Cached = cached,
+            IsPartial = !isWhole,
+            IsUnread = !isAlive && certainty < Certainty.Sloppy,
+            HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
+            Transient = transient,
+            IsNewlyLoaded = !wasLoaded,
+            Version = VersionOf(record, isAlive, cached.Digest + (ulong)cached.Collection.ExpiredCount),
+
+            // An expired head is never swept while an earlier one without an expiry stands beside it.
+            IsUnsettled = isAlive ? head.Digest != cached.Digest || isUntidy : record.Siblings.Length > 1,
+        };
+    }
+
+    /// <summary>True if a slot's majority is known to be out of reach, and W members, including this node, answer a ping.</summary>
+    public async Task<bool> IsOnWritableSideAsync(ClusterSnapshot cluster, Slot slot, Deadline deadline)
+    {
+        if (coordinator.CanReadStrictly(cluster, slot))
+        {
+            return false;
+        }
+
+        var missing = cluster.Ring.QuorumsOf(slot).Writes - 1;
+        var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        var pings = cluster
+            .Topology.Members.ToArray()
+            .Where(member => member.Id != cluster.Self && parts.Peers.Health(member.Id).IsCountedOn)
+            .Select(member =>
+                parts.Peers.CallAsync(member.Id, cluster.Epoch, PeerRequest.Probe.Instance, third, CancellationToken.None).AsTask()
+            )
+            .ToList();
+        while (missing > 0 && pings.Count >= missing)
+        {
+            var ping = await Task.WhenAny(pings);
+            pings.Remove(ping);
+            missing -= await ping is PeerReply.Here ? 1 : 0;
+        }
+
+        return missing == 0;
+    }
+
+    // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
+    // would hide that it was written and deleted in between. So a sweep counts as a change.
+    private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    {
+        var slot = Slot.Of(key);
+        var (quorums, transient) = (cluster.Ring.QuorumsOf(slot), default(WriteOutcome.NotDone));
+        for (var attempt = coordinator.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
+        {
+            var isSloppy = attempt > 0;
+            var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+            var reading = await coordinator.Reader.ReadAsync(
+                cluster,
+                key,
+                isSloppy ? quorums.Reads : quorums.Strict.Reads,
+                isSloppy,
+                third,
+                CancellationToken.None
+            );
+            if (reading.Container is { } record)
+            {
+                var isStrict = !isSloppy || (reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads);
+                return new Reading(
+                    record,
+                    !isStrict ? Certainty.Sloppy
+                        : reading.IsBehindOwn ? Certainty.BehindOwn
+                        : Certainty.Strict,
+                    transient
+                );
+            }
+
+            transient = isSloppy ? transient : reading.Transient;
+            if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)
+            {
+                return null;
+            }
+        }
+
+        var own = coordinator.ReadOwnAsync(cluster, key);
+        return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) && await own is var held
+            ? new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient)
+            : null;
+    }
+
+    // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> TryLoadAsync(
+        ClusterSnapshot cluster,
+        CachedCollection cached,
+        CollectionHead head,
+        ulong record,
+        bool hasQuorum,
+        Deadline deadline
+    )
+    {
+        if (!cached.Loading.IsCompleted && !await EndsUnlessLargeAsync(cached, deadline))
+        {
+            return false;
+        }
+
+        if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || head.Digest == cached.Digest))
+        {
+            cached.WholeUnder = record;
+        }
+        else
+        {
+            // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
+            var catchesUp = cached.IsLoaded;
+            cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum);
+            if (!await (catchesUp ? EndsWithinAsync(cached, deadline.Remaining(parts.Time) / 3) : EndsUnlessLargeAsync(cached, deadline)))
+            {
+                return false;
+            }
+        }
+
+        cache.NoteUse(cached);
+        if (cache.IsGrowing(cached))
+        {
+            cache.NoteLoaded(cached);
+        }
+
+        return true;
+    }
+
+    private async ValueTask<bool> EndsUnlessLargeAsync(CachedCollection cached, Deadline deadline)
+    {
+        var until = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(parts.Time))
+        {
+            await EndsWithinAsync(cached, UntilLarge);
+        }
+
+        return cached.Loading.IsCompleted;
+    }
+
+    private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan time) =>
+        cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(time, parts.Time), parts.Wheel);
+
+    private readonly record struct Reading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient);
+}
+
+/// <summary>An open key with what is stored of it.</summary>
+/// <param name="key">The key.</param>
+/// <param name="found">The content that commands find.</param>
+/// <param name="record">The record of the key, which a write replaces.</param>
+/// <param name="certainty">The degree to which the key is known.</param>
+internal sealed class StoredKey(Key key, KeyContent found, Container record, Certainty certainty) : OpenKey(key, found)
+{
+    /// <summary>The record of the key, which a write replaces.</summary>
+    public Container Record => record;
+
+    /// <summary>The degree to which the key is known.</summary>
+    public Certainty Certainty => certainty;
+
+    /// <summary>The head in the record, expired or not; null if there is none.</summary>
+    public CollectionHead? Head { get; init; }
+
+    /// <summary>The collection of that head.</summary>
+    public CachedCollection? Cached { get; init; }
+
+    /// <summary>The reason why the strict read has failed, if it is not that too few owners can be reached; null otherwise.</summary>
+    public WriteOutcome.NotDone? Transient { get; init; }
+
+    /// <summary>The result of <see cref="KeyOpener.IsOnWritableSideAsync"/> in this round; null until it is needed.</summary>
+    public bool? IsOnWritableSide { get; set; }
+
+    /// <summary>True if the collection was not in memory before.</summary>
+    public bool IsNewlyLoaded { get; init; }
+
+    /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
+    public Dictionary<Element, Element?>? Replaced { get; set; }
+}
+
+/// <summary>The degrees to which a key is known.</summary>
+internal enum Certainty
+{
+    /// <summary>As far as this node has it: enough for a write that merges.</summary>
+    Alone,
+
+    /// <summary>As this node has it, an owner that knows the key and has content for it: enough for a read that may be stale.</summary>
+    Stale,
+
+    /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
+    Sloppy,
+
+    /// <summary>
+    /// As a strict quorum of other owners has it, which has no room for what this node holds: not enough for an atomic operation.
+    /// </summary>
+    BehindOwn,
+
+    /// <summary>With every write that a strict quorum has taken: enough for an atomic operation.</summary>
+    Strict,
+}

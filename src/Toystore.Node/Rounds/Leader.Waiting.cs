@@ -1,0 +1,45 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Rounds;
+
+/// <content>Blocking commands, at the leader of their slot.</content>
+internal sealed partial class Leader
+{
+    private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // the next poll finds a new leader, or a write that went elsewhere
+
+    /// <summary>Ends the long polls for a key, because it has changed.</summary>
+    public void Wake(Key key) => _waiters.Wake(key);
+
+    // Answers a long poll (BlockedClients): holds the reply back while the key has the version that the asking node knows. A poll takes
+    // nothing, so an element is never popped for a client that has left.
+    private async ValueTask<JobResult> AwaitAsync(Slot slot, Key key, Words words, Request request)
+    {
+        var waiter = _waiters.Enter(key);
+        try
+        {
+            var result = await EnqueueAsync(slot, request);
+            var hasVersion = words.TryInteger(2, out var known);
+            if (result.Replies is [Reply.Integer(var version)] && hasVersion && known == version)
+            {
+                var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2));
+                await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, _coordination.Time), _coordination.Wheel);
+                await Task.Yield(); // out of the write that has woken it
+            }
+            else if (result.Replies.Count > 0 || result.Redirect is not null)
+            {
+                return result;
+            }
+
+            // Any other number tells of a change. Reading the new version would delay the pop, and a round has none for a key that it has
+            // changed itself, so a busy key could put the reply off again and again. The next poll fetches the version.
+            return waiter.Task.IsCompleted ? new JobResult([Reply.Of(~known)]) : result;
+        }
+        finally
+        {
+            _waiters.Leave(key, waiter);
+        }
+    }
+}

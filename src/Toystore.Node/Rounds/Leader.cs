@@ -1,0 +1,175 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Blocking;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// This node as the leader of slots, or as their fallback. Everything that depends on what it reads runs here, in rounds
+/// (<see cref="Round"/>): Redis jobs, conditional writes and updates. Safe to call from any thread.
+/// </summary>
+internal sealed partial class Leader : ILeader
+{
+    private static readonly TimeSpan UntilReadable = TimeSpan.FromMilliseconds(1);
+
+    private readonly CoordinationParts _coordination;
+    private readonly Coordinator _coordinator;
+    private readonly LeaderParts _parts;
+    private readonly KeyWaiters _waiters = new();
+    private readonly OpenShares _shares;
+    private readonly WorkQueues _queues;
+
+    public Leader(LeaderParts parts, VotingParts voting)
+    {
+        (_coordination, _coordinator) = (parts.Coordination, parts.Coordinator);
+        _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
+        _queues = new WorkQueues(work => Round.Run(_parts!, work), () => new CommandWork(_parts!), _coordination.Time);
+        _parts = parts with { Leads = new Leads(voting, _queues), Wake = Wake };
+        Upkeep = new LeaderUpkeep(_queues, Leads, parts.Snapshots, _coordination.Time);
+    }
+
+    /// <summary>The ballots that this node holds.</summary>
+    public Leads Leads => _parts.Leads;
+
+    /// <summary>The job that gives borrowed slots back, and drops unused snapshots.</summary>
+    public LeaderUpkeep Upkeep { get; }
+
+    /// <summary>The number of slots that this node leads as the hub.</summary>
+    public int Borrowed => _queues.Borrowed;
+
+    /// <summary>Returns the length of the leader's queues.</summary>
+    public IEnumerable<QueueReading> Queues() => [new("work of the leader", _queues.Count, null)];
+
+    /// <summary>True unless the jobs write, this node's store takes no writes, and another owner's may.</summary>
+    public bool Takes(Slot slot, JobBatch batch) =>
+        !batch.IsWrite
+        || batch.Role != LeaderRole.Owner
+        || _coordinator.CanStore(batch.IsLastResort ? default(Value?) : new Value(default))
+        || _coordination.Cluster.Now.Ring.AllOwners(slot).Length <= 1;
+
+    /// <summary>
+    /// Runs jobs that this node <see cref="Takes"/>, unless their deadline passes before. Those without a reply are to be sent again.
+    /// <paramref name="since"/>: see <see cref="JobRequest.Since"/>.
+    /// </summary>
+    public ValueTask<JobResult> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline) =>
+        batch.Jobs is [{ IsTransaction: false, Commands: [var request] }] && NodeCommands.Awaits(request) && request.TryKey(1, out var key)
+            ? AwaitAsync(slot, key, request, new Request(batch, since, deadline))
+            : EnqueueAsync(slot, new Request(batch, since, deadline));
+
+    /// <summary>Answers a node that has sent jobs.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, LeaderRole role, ulong since, Deadline deadline)
+    {
+        if (JobCodec.DecodeJobs(request.Jobs) is not { } batch)
+        {
+            return new PeerReply.Failed("the jobs cannot be read by this release");
+        }
+
+        if (batch.Receipt?.IsTooOld(_coordination.Time.GetUtcNow()) == true)
+        {
+            return new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, [batch.Receipt.TooOld])));
+        }
+
+        batch = request.AcceptsStale || role != LeaderRole.Owner ? batch with { AcceptsStale = request.AcceptsStale, Role = role } : batch;
+        var handover = batch.IsWrite ? _coordination.Handover : null;
+        if (handover?.TryEnter() == false)
+        {
+            await handover.Over;
+            return new PeerReply.Refused(StoreWrite.Overloaded, Handover.Stopping.Detail);
+        }
+
+        try
+        {
+            if (!Takes(request.Slot, batch))
+            {
+                return new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
+            }
+
+            var (replies, redirect) = await RunAsync(request.Slot, batch, since, deadline);
+            return redirect is null
+                ? new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, replies)))
+                : new PeerReply.Redirected(redirect);
+        }
+        finally
+        {
+            handover?.Leave();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<(WriteOutcome? Outcome, Redirect? Redirect)> WriteAsync(
+        ClusterSnapshot cluster,
+        LeaderRole role,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline
+    )
+    {
+        var slot = Slot.Of(key);
+        if (_coordinator.Check(cluster, slot, options, out var seen, out var since) is { } refused)
+        {
+            return (refused, null);
+        }
+
+        while (true)
+        {
+            if (role != LeaderRole.Borrower && !_queues.IsBorrowed(slot) && (role == LeaderRole.Hub || !cluster.Owns(slot)))
+            {
+                return (null, Redirect.ToOwners);
+            }
+
+            var work = new ConditionalWork(_parts, cluster, key, value, options, deadline)
+            {
+                Seen = seen,
+                Since = since,
+                Role = role,
+            };
+            var outcome = await work.RunInAsync(_queues, toHub: role == LeaderRole.Borrower);
+            var now = _coordination.Cluster.Now;
+            if (outcome is not null || work.Redirect is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
+            {
+                return (outcome, work.Redirect);
+            }
+
+            if (deadline.HasPassed(_coordination.Time))
+            {
+                return (Coordinator.ChangedMeanwhile, null);
+            }
+
+            cluster = now;
+            await Task.Delay(UntilReadable, _coordination.Time); // a plain write came between, and shows once it is on the disk
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
+        _coordinator.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
+            ? new(refused)
+            : new ShareWork(_parts, _shares, cluster, key, options, deadline).RunInAsync(_queues, toHub: false);
+
+    private ValueTask<JobResult> EnqueueAsync(Slot slot, Request request)
+    {
+        if (request.Batch.Role == LeaderRole.Hub && !_queues.IsBorrowed(slot))
+        {
+            return new(new JobResult([], Redirect.ToOwners));
+        }
+
+        // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in.
+        var waiting = new JobRequest(slot, request.Batch, request.Since, request.Deadline);
+        _queues.Add(waiting);
+        return waiting.Result;
+    }
+
+    private readonly record struct Request(JobBatch Batch, ulong Since, Deadline Deadline);
+}

@@ -1,0 +1,49 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
+using Toystore.Node.Watching;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>The parts that a leader's rounds work with.</summary>
+internal sealed record LeaderParts(
+    CoordinationParts Coordination,
+    Coordinator Coordinator,
+    KeyOpener Opener,
+    CollectionCache Cache,
+    CollectionTidier Tidier,
+    SlotFloors Floors,
+    KeyspaceLimits Limits,
+    LongWork LongWork
+)
+{
+    /// <summary>The ballots that this node holds. The leader sets it, since they need its queues.</summary>
+    public Leads Leads { get; init; } = null!;
+
+    /// <summary>The action that ends the long polls for a key, which this node has changed without having a copy.</summary>
+    public Action<Key> Wake { get; init; } = null!;
+
+    /// <summary>The snapshots that backups read.</summary>
+    public SlotSnapshots Snapshots { get; } = new(Limits.CollectionBytesMax, Coordination.Random, Coordination.Time);
+
+    /// <summary>The memory for the keys that one slot has open in a round, in bytes.</summary>
+    public required long OpenBytesMax { get; init; }
+
+    /// <summary>The action that logs the commands which the scripts of a user were refused.</summary>
+    public required Action<string, List<ScriptRefusal>> Refused { get; init; }
+
+    /// <summary>The streams that carry the events of commands to keyspace notifications.</summary>
+    public required ChangeStreams Streams { get; init; }
+
+    /// <summary>The action that publishes a message of a script.</summary>
+    public required Action<Change.Message> Publish { get; init; }
+
+    /// <summary>
+    /// The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.
+    /// </summary>
+    public required Turnstile LargeWrites { get; init; }
+}

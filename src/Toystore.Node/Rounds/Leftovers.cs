@@ -1,0 +1,63 @@
+using Toystore.Core.Placement;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// Removes the elements of collections that a round has ended. The first few go with its commit, and the others in the background. If that
+/// fails they stay hidden, and are purged once the floor has passed (<see cref="Collections.CollectionTidier"/>).
+/// </summary>
+/// <param name="removals">The removals, which are made as they are enumerated.</param>
+internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
+{
+    private const int AtOnce = 500; // few, since clients' writes wait behind them
+
+    /// <summary>Returns the next few removals, and at most <paramref name="countMax"/>.</summary>
+    public List<PlannedWrite> Take(int countMax)
+    {
+        var next = new List<PlannedWrite>();
+        while (next.Count < Math.Min(AtOnce, countMax) && removals.MoveNext())
+        {
+            next.Add(removals.Current);
+        }
+
+        return next;
+    }
+
+    /// <summary>Stores the remaining removals, until one fails.</summary>
+    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options)
+    {
+        var coordination = parts.Coordination;
+        using (removals)
+        {
+            foreach (var (slot, some) in BySlot())
+            {
+                await Task.Yield();
+                var cluster = coordination.Cluster.Now;
+                var deadline = Deadline.After(coordination.Limits.Timeout, coordination.Time);
+                var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], [.. some.Select(static each => each.Write)], options)
+                {
+                    IsAtomic = false,
+                    BeginBy = deadline,
+                    Deadline = deadline,
+                };
+                if (cluster.Owns(slot) && await Commit.OfOneAsync(coordination, parts.Coordinator, cluster, set) is not WriteOutcome.Done)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    private IEnumerable<(Slot, List<PlannedWrite>)> BySlot()
+    {
+        while (Take(AtOnce) is { Count: > 0 } some)
+        {
+            foreach (var group in some.GroupBy(static write => Slot.Of(write.Key)))
+            {
+                yield return (group.Key, [.. group]);
+            }
+        }
+    }
+}

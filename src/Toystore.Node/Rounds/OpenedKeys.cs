@@ -1,0 +1,233 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>Opens the keys of a <see cref="CommandWork"/> for one round: those that its jobs name or turn out to use.</summary>
+/// <param name="authority">The authority under which the keys are read.</param>
+/// <param name="keys">The empty keyspace to fill.</param>
+/// <param name="begun">An empty list for the reads under way.</param>
+/// <param name="deadline">The deadline of the work.</param>
+internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key Key, DigestRead Read)> begun, Deadline deadline)
+{
+    private const int KeysOfWaveMax = 1000; // that are read with one question to each peer
+    private const int ReadsAtOnce = 64; // of keys that need the disk, or a quorum read
+    private const int BytesOfOpenKey = 400;
+
+    private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
+    private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
+    private long _openedBytes;
+    private long _snapshotsBegun; // 0 unless the jobs write, and this node has snapshots
+
+    /// <summary>The keyspace on which the jobs run.</summary>
+    public Keyspace Keys => keys;
+
+    /// <summary>The records of the batches' receipts; null if none is open.</summary>
+    public RoundReceipts? Receipts { get; private set; }
+
+    /// <summary>The lowest certainty of any key. It holds for all jobs, since a script may use the keys of others.</summary>
+    public Certainty Certainty { get; private set; } = Certainty.Strict;
+
+    /// <summary>The reason why a read has failed although enough owners could be reached; null if none has.</summary>
+    public WriteOutcome.NotDone? Transient { get; private set; }
+
+    /// <summary>True if a collection had to be read into memory.</summary>
+    public bool HasLoaded { get; private set; }
+
+    private LeaderParts Parts => authority.Parts;
+
+    private TimeProvider Time => Parts.Coordination.Time;
+
+    private long OpenedBytesMax => Parts.OpenBytesMax;
+
+    /// <summary>Begins to read the receipts and the named keys. Keys beyond the first wave are opened when a job misses them.</summary>
+    public void BeginNamed(List<JobRequest> requests, DigestReads reads)
+    {
+        var snapshots = Parts.Snapshots.Begun;
+        _snapshotsBegun = snapshots > 0 && requests.Exists(static request => request.IsWrite) ? snapshots : 0;
+
+        // A backup's image has to be right even if the proposal is refused, so it is never made from this node's copy alone.
+        var keepsImages = _snapshotsBegun > 0 && Parts.Snapshots.Has(authority.Home);
+        if (!keepsImages && requests.Exists(static request => request.WantsVote))
+        {
+            authority.SaveReadIfPossible();
+        }
+
+        foreach (var request in requests)
+        {
+            if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))
+            {
+                Begin(receipt.Key, reads);
+            }
+
+            foreach (var job in request.Jobs)
+            {
+                foreach (var key in job.Keys)
+                {
+                    var slot = job.OnlySlot ?? Slot.Of(key);
+                    if (begun.Count < KeysOfWaveMax && (slot == request.Slot || authority.LetsSpanSlots(job)) && authority.TryEnter(slot))
+                    {
+                        Begin(key, reads);
+                    }
+                }
+            }
+        }
+    }
+
+    /// <summary>Opens the named keys, once their digests have arrived. Leaves most of the memory for the keys that jobs miss.</summary>
+    public ValueTask OpenNamedAsync() => OpenBegunAsync(OpenedBytesMax / 4);
+
+    /// <summary>Opens more keys, as far as possible. Returns false if they need several waves, and the time is up.</summary>
+    public async Task<bool> TryOpenAsync(IEnumerable<Key> wanted, Deadline until)
+    {
+        var closed = wanted.Where(key => authority.Covers(key) && keys.IfOpen(key) is null && _unopened?.Contains(key) != true);
+        var waves = 0;
+        foreach (var wave in closed.Chunk(KeysOfWaveMax).TakeWhile(_ => _openedBytes <= OpenedBytesMax))
+        {
+            if (waves++ > 0)
+            {
+                if (until.HasPassed(Time))
+                {
+                    return false;
+                }
+
+                await Task.Yield(); // this thread serves sockets too
+            }
+
+            await authority.EnterAsync(wave.Select(authority.SlotOf));
+            var reads = new DigestReads(Parts.Coordination, authority.Cluster);
+            foreach (var key in wave.Where(key => authority.TryEnter(authority.SlotOf(key))))
+            {
+                Begin(key, reads);
+            }
+
+            await reads.AskAsync();
+            await OpenBegunAsync(OpenedBytesMax);
+        }
+
+        return true;
+    }
+
+    /// <summary>True if one of these keys cannot be opened in this round.</summary>
+    public bool HasFailedToOpen(IReadOnlyList<Key> missing) => _unopened?.Overlaps(missing) == true;
+
+    /// <summary>Returns the error for a job that needs more keys than fit into memory; null if they may fit.</summary>
+    public Reply.Error? ExcessOf(IReadOnlyList<Key> missing) =>
+        keys.Keys.Count + missing.Count > Keyspace.KeysMax
+            ? new Reply.Error($"ERR A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
+        : _openedBytes > OpenedBytesMax
+            ? Errors.Of(
+                ErrorCause.TooLarge,
+                $"A transaction or a script may use at most {OpenedBytesMax >> 20} MiB of keys; nothing was done. Split it."
+            )
+        : null;
+
+    /// <summary>True if a key that is about to be opened held a large string when this node last read it.</summary>
+    public bool AwaitsLargeString()
+    {
+        foreach (var (key, read) in begun)
+        {
+            if (read.Record is null && Parts.Coordination.Replica.Large.BytesOf(key) > 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the lowest certainty of the keys that one job may use.</summary>
+    public Certainty CertaintyOf(Job job)
+    {
+        var lowest = job.MayUseOtherKeys ? Certainty : Certainty.Strict;
+        foreach (var key in job.Keys)
+        {
+            lowest = keys.IfOpen(key) is StoredKey stored && stored.Certainty < lowest ? stored.Certainty : lowest;
+        }
+
+        return lowest;
+    }
+
+    private void Begin(Key key, DigestReads reads)
+    {
+        if (begun is [var only] && _begunKeys is null && only.Key != key)
+        {
+            _begunKeys = [only.Key];
+        }
+
+        if ((_begunKeys?.Add(key) ?? begun.Count == 0) && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
+        {
+            begun.Add((key, authority.BeginRead(reads, key, deadline)));
+        }
+    }
+
+    // Opens the keys whose digests have arrived, until those that are open take more memory than `bytesMax`.
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask OpenBegunAsync(long bytesMax)
+    {
+        Queue<(Key Key, Task<StoredKey?> Opened)>? waiting = null;
+        for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
+        {
+            var (key, read) = begun[index];
+            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read.Record, keys.Now, deadline);
+            if (opening.IsCompletedSuccessfully)
+            {
+                Add(key, opening.Result);
+                continue;
+            }
+
+            (waiting ??= []).Enqueue((key, opening.AsTask()));
+            if (waiting.Count == ReadsAtOnce)
+            {
+                var earliest = waiting.Dequeue();
+                Add(earliest.Key, await earliest.Opened);
+            }
+        }
+
+        while (waiting is { Count: > 0 })
+        {
+            var next = waiting.Dequeue();
+            Add(next.Key, await next.Opened);
+        }
+
+        begun.Clear();
+        _begunKeys = null;
+    }
+
+    private void Add(Key key, StoredKey? stored)
+    {
+        if (stored is null)
+        {
+            (_unopened ??= []).Add(key);
+            return;
+        }
+
+        if (!authority.TryAccept(stored))
+        {
+            return;
+        }
+
+        Certainty = stored.Certainty < Certainty ? stored.Certainty : Certainty;
+        Transient ??= stored.Transient;
+        if (Receipt.IsKey(key))
+        {
+            Receipts ??= new RoundReceipts();
+            Receipts.Add(key, stored.Record);
+            return;
+        }
+
+        if (_snapshotsBegun > 0)
+        {
+            Parts.Snapshots.Preserve(authority.SlotOf(key), stored, _snapshotsBegun);
+        }
+
+        keys.Open(stored);
+        HasLoaded |= stored.IsNewlyLoaded;
+        _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Memory ?? 0);
+    }
+}

@@ -1,0 +1,16 @@
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>The authority of work in a slot whose ballot this node has won as an owner.</summary>
+internal sealed class OwnBallot(LeaderParts parts, ClusterSnapshot cluster, SlotLead lead) : Authority(parts, cluster, lead.Slot, lead)
+{
+    /// <inheritdoc/>
+    protected override bool IsAtomicWithoutVote { get; } = !cluster.HasBallots || Leads.IsSoleOwner(cluster, lead.Slot);
+
+    /// <inheritdoc/>
+    protected override void AddBallots(Proposal proposal, KeyDigest[]? digests) => proposal.Add(Claim.Lead!, digests);
+}

@@ -1,0 +1,159 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// A read-modify-write of one record, over HTTP or <see cref="IToystore"/>. Unlike Redis jobs it sees versions, siblings and request ids,
+/// and has its own W, durability and deadline.
+/// </summary>
+internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline)
+    : RoundWork(Slot.Of(key))
+{
+    private static readonly WriteOutcome Late = new WriteOutcome.NotDone(
+        NotDoneReason.Overloaded,
+        "The request timed out behind other atomic operations of its slot."
+    );
+
+    private static readonly WriteOutcome Undecided = new WriteOutcome.Unknown(
+        0,
+        0,
+        "The request timed out before the owners confirmed it."
+    );
+
+    private readonly Completion<WriteOutcome?> _outcome = new();
+    private int _isTaken; // by its round, or by its deadline
+    private int _isAnswered;
+    private bool _isRunning;
+    private (bool HasValue, bool Expires)? _written; // null unless a write is planned
+
+    /// <summary>The key.</summary>
+    public Key Key => key;
+
+    /// <summary>The parts of the leader.</summary>
+    protected LeaderParts Parts => parts;
+
+    /// <summary>The topology under which the sender has chosen this node.</summary>
+    protected ClusterSnapshot Cluster => cluster;
+
+    /// <summary>The options of the request.</summary>
+    protected WriteOptions Options => options;
+
+    /// <summary>The deadline of the request.</summary>
+    protected Deadline Deadline => deadline;
+
+    /// <summary>The outcome; null if nothing was stored because the slot or the record has changed.</summary>
+    protected WriteOutcome? Outcome { get; set; }
+
+    /// <summary>The result of an update, which a successful outcome carries.</summary>
+    protected UpdateResult? Result { get; set; }
+
+    /// <summary>True once the outcome depends on a proposal.</summary>
+    protected bool IsProposed { get; private set; }
+
+    /// <summary>Waits in the queue of its slot, until its deadline at most, and returns the <see cref="Outcome"/>.</summary>
+    public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues, bool toHub)
+    {
+        Span = Spans.Current;
+        parts.Coordination.Wheel.Schedule(this, deadline);
+        queues.Add(this, toHub);
+        return _outcome.Result;
+    }
+
+    /// <inheritdoc/>
+    public sealed override void Open(RoundStart round)
+    {
+        parts.Coordination.Wheel.Cancel(this);
+        _isRunning = Interlocked.Exchange(ref _isTaken, 1) == 0;
+        if (_isRunning)
+        {
+            BeginRead(round.Reads);
+        }
+    }
+
+    /// <inheritdoc/>
+    public sealed override ValueTask<Ending> RunAsync() =>
+        _isRunning && parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)) ? PlanAsync() : new(Ending.RunAgain);
+
+    /// <summary>Returns the outcome of an update that cannot add to the value that it has found.</summary>
+    protected static WriteOutcome.NotDone CannotAdd(NotDoneReason problem) =>
+        new(problem, problem == NotDoneReason.NotANumber ? "The value is not a number." : "The sum would be out of range.");
+
+    /// <summary>Adds the read of the record to those of the round, if that suits.</summary>
+    protected virtual void BeginRead(DigestReads reads) { }
+
+    /// <summary>Reads the record, and returns the write or the outcome that follows from it.</summary>
+    protected abstract ValueTask<Ending> PlanAsync();
+
+    /// <summary>Returns an ending, and sets a timer if it is a proposal: a recovery may outlast the client's deadline.</summary>
+    protected Ending WithTimeout(Ending ending)
+    {
+        if (ending.Kind == EndingKind.Propose)
+        {
+            IsProposed = true;
+            parts.Coordination.Wheel.Schedule(this, deadline);
+        }
+
+        return ending;
+    }
+
+    /// <summary>Returns the set of its write. <paramref name="shown"/>: the value as clients see it, without a counter's shares.</summary>
+    protected WriteSet SetOf(in ClientWrite write, Value? shown, bool isAtomic)
+    {
+        _written = (shown is not null, shown?.ExpiresAt is not null);
+        return WriteSet.Of(key, write, options, isAtomic, deadline);
+    }
+
+    /// <inheritdoc/>
+    protected override void Conclude(WriteOutcome? outcome)
+    {
+        Outcome = outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : outcome;
+        if (outcome is WriteOutcome.Done && _written is { } written && parts.Streams.AreEventsWanted)
+        {
+            foreach (var name in KeyEvents.OfWrite(options.Update, written.HasValue, written.Expires))
+            {
+                parts.Streams.Announce(key, name);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Answer(Exception? problem)
+    {
+        if (IsProposed)
+        {
+            parts.Coordination.Wheel.Cancel(this);
+        }
+
+        if (!_isRunning || Interlocked.Exchange(ref _isAnswered, 1) == 1)
+        {
+            return;
+        }
+
+        if (problem is not null)
+        {
+            _outcome.Fail(problem);
+        }
+        else
+        {
+            _outcome.Complete(Outcome);
+        }
+    }
+
+    protected internal override void OnDue()
+    {
+        if (Interlocked.Exchange(ref _isTaken, 1) == 0)
+        {
+            _outcome.Complete(Late, elsewhere: true);
+        }
+        else if (IsProposed && Interlocked.Exchange(ref _isAnswered, 1) == 0)
+        {
+            _outcome.Complete(Undecided, elsewhere: true);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
+using Toystore.Node.Voting;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// One round of a leader. It takes the waiting work of all slots that are idle, opens their keys with one question to each peer, runs the
+/// operations in memory, and stores what they have changed: with one <see cref="Proposer"/> for atomic operations, and one
+/// <see cref="Commit"/> for those that merge. So a job costs no message, no write to the log and no task of its own.
+/// </summary>
+/// <remarks>
+/// Slots succeed or fail separately. Work that has to wait for anything, such as a disk, a quorum read or a long script, leaves the round
+/// and gets a commit of its own.
+/// </remarks>
+internal sealed partial class Round(LeaderParts parts)
+{
+    private readonly CoordinationParts _coordination = parts.Coordination;
+    private readonly ClusterSnapshot _cluster = parts.Coordination.Cluster.Now;
+
+    /// <summary>Runs work to its end.</summary>
+    public static void Run(LeaderParts parts, List<RoundWork> all)
+    {
+        new Round(parts).Claim(all);
+        Begin(parts, all);
+    }
+
+    // Sampled work gets a round of its own, so that its trace shows its calls and no others.
+    private static void Begin(LeaderParts parts, List<RoundWork> all)
+    {
+        foreach (var sampled in all.FindAll(static work => work.Span is not null))
+        {
+            all.Remove(sampled);
+            _ = new Round(parts).RunAsync([sampled], sampled.Span);
+        }
+
+        _ = new Round(parts).RunAsync(all, span: null);
+    }
+
+    private async Unawaited RunAsync(List<RoundWork> all, Activity? span)
+    {
+        // Step 4 of an INCR (ARCHITECTURE.md): the round reads the keys of all its slots.
+        Activity.Current = span;
+        var start = new RoundStart(
+            _cluster,
+            _coordination.Time.GetUtcNow(),
+            _coordination.Time.GetTimestamp(),
+            new DigestReads(_coordination, _cluster)
+        );
+        var (ready, asking) = (new List<RoundWork>(), new List<RoundWork>());
+        foreach (var work in all)
+        {
+            try
+            {
+                var before = start.Reads.Questions;
+                work.Authority = Authority.For(work, parts, _cluster);
+                work.Open(start);
+                (start.Reads.Questions == before ? ready : asking).Add(work);
+            }
+            catch (Exception problem)
+            {
+                work.Failed(problem);
+            }
+        }
+
+        var digests = start.Reads.AskAsync();
+        RunAndCommit(ready);
+        await digests;
+        RunAndCommit(asking);
+    }
+
+    private void RunAndCommit(List<RoundWork> all)
+    {
+        var endings = new EndingBatch(parts, _cluster);
+        foreach (var work in all)
+        {
+            var running = work.RunAsync();
+            if (running.IsCompletedSuccessfully)
+            {
+                endings.Add(running.Result, work, mayShareProposal: work is RecordWork);
+            }
+            else
+            {
+                _ = FinishAloneAsync(work, running);
+            }
+        }
+
+        endings.Run();
+    }
+
+    private async Unawaited FinishAloneAsync(RoundWork work, ValueTask<Ending> running)
+    {
+        Ending ending;
+        try
+        {
+            ending = await running;
+        }
+        catch (Exception problem)
+        {
+            work.Failed(problem);
+            return;
+        }
+
+        EndingBatch.RunAlone(parts, _cluster, ending, work);
+    }
+}

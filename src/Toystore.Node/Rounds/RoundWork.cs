@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// A slot's part in a <see cref="Round"/>: Redis jobs (<see cref="CommandWork"/>), or an operation on one record
+/// (<see cref="RecordWork"/>). No other work of this node touches its keys between <see cref="Open"/> and its end.
+/// </summary>
+internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
+{
+    /// <summary>The slot of its keys.</summary>
+    public Slot Slot { get; set; } = slot;
+
+    /// <summary>The span of a sampled request that it serves; null if there is none.</summary>
+    public Activity? Span { get; protected set; }
+
+    /// <summary>The queues that it has left, and that wait for its end.</summary>
+    public WorkQueues? Queues { get; set; }
+
+    /// <summary>True if it has waited in the hub's queue.</summary>
+    public bool IsAtHub { get; set; }
+
+    /// <summary>The lead of its slot, or the reason why there is none; <c>default</c> if it has needed none.</summary>
+    public Claim Claim { get; set; }
+
+    /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
+    public Authority Authority { get; set; } = null!;
+
+    /// <summary>Returns what it needs before it reads, in a cluster with ballots. Ask once for each round.</summary>
+    public virtual LeadNeed TakeNeed() => LeadNeed.None;
+
+    /// <summary>Begins to read its keys.</summary>
+    public abstract void Open(RoundStart round);
+
+    /// <summary>
+    /// Runs its operations in memory, once the round's digests have arrived. If this does not complete at once, the work leaves its round.
+    /// </summary>
+    public abstract ValueTask<Ending> RunAsync();
+
+    /// <inheritdoc/>
+    public void Committed(WriteOutcome? outcome)
+    {
+        Exception? failure = null;
+        try
+        {
+            Conclude(outcome);
+        }
+        catch (Exception problem)
+        {
+            failure = problem;
+        }
+
+        End(failure);
+    }
+
+    /// <inheritdoc/>
+    public void Failed(Exception problem) => End(problem);
+
+    /// <summary>Takes the outcome of the ending that <see cref="RunAsync"/> has returned.</summary>
+    protected abstract void Conclude(WriteOutcome? outcome);
+
+    /// <summary>Lets go of its keys. <paramref name="hasFailed"/>: true if a bug has left them in an unknown state.</summary>
+    protected virtual void Close(bool hasFailed) { }
+
+    /// <summary>Answers its requests, with an exception if there is one.</summary>
+    protected abstract void Answer(Exception? problem);
+
+    protected internal override void OnDue() { }
+
+    // A bug costs the requests of this work, and not the slot.
+    private void End(Exception? problem)
+    {
+        Close(hasFailed: problem is not null);
+        Authority?.Release(); // work may fail before it has one
+        Authority = null!;
+        Queues!.Release(this);
+        Answer(problem);
+    }
+}
+
+/// <summary>The things that work needs of its slot's leadership.</summary>
+internal enum LeadNeed
+{
+    /// <summary>Nothing: it only reads with a quorum.</summary>
+    None,
+
+    /// <summary>The absence of another leader, so that its writes are ordered with the slot's atomic operations.</summary>
+    Order,
+
+    /// <summary>A ballot.</summary>
+    Ballot,
+}
+
+/// <summary>The things that all work of a round shares.</summary>
+/// <param name="Cluster">The topology.</param>
+/// <param name="Now">The time at which its operations run.</param>
+/// <param name="Timestamp">The same moment on the monotonic clock.</param>
+/// <param name="Reads">The reads of its keys.</param>
+internal sealed record RoundStart(ClusterSnapshot Cluster, DateTimeOffset Now, long Timestamp, DigestReads Reads);

@@ -1,0 +1,257 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
+using Toystore.Node.Sockets;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Routing;
+
+/// <summary>
+/// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot. A client's jobs for one slot keep their order, since only
+/// one batch of the slot is under way at a time. The callers bound the number of jobs. Safe to call from any thread.
+/// </summary>
+internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
+{
+    private const int SparesMax = 1024;
+    private const int OfHub = -1;
+
+    private static readonly Reply NoOwner = Errors.Of(ErrorCause.Unavailable, "No owner of the key can be reached; nothing was done.");
+
+    private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
+
+    private readonly Lock _lock = new(); // guards both fields below, and the jobs that have arrived in each queue
+    private readonly Dictionary<int, SlotQueue> _busy = []; // by the index of the slot
+    private readonly Stack<SlotQueue> _spares = [];
+
+    private readonly Func<NodeId, Standing> _standingOf = parts.Leaders.StandingOf;
+
+    /// <summary>Runs a job after those that its client has given before for its slot. Without a slot, the hub runs it.</summary>
+    public ValueTask<Reply> RunAsync(Slot? slot, Job job)
+    {
+        // Step 2 of an INCR (ARCHITECTURE.md): the job joins the queue of its slot.
+        var pending = Pending(job);
+        SlotQueue queue;
+        bool isBusy;
+        lock (_lock)
+        {
+            ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot?.Index ?? OfHub, out isBusy);
+            queue = entry ??= _spares.TryPop(out var spare) ? spare : new SlotQueue();
+            queue.Arrived.Add(pending);
+        }
+
+        if (!isBusy)
+        {
+            _ = SendAllAsync(slot, queue);
+        }
+
+        return pending.Result;
+    }
+
+    /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
+    public ValueTask<Reply> RunBesideAsync(Slot slot, Job job)
+    {
+        var pending = Pending(job);
+        _ = SendAllAsync(slot, new SlotQueue { Arrived = { pending } }, isPoll: true);
+        return pending.Result;
+    }
+
+    /// <summary>True if the leader of a slot is silent, and not yet known to be down.</summary>
+    public bool HasSilentLeader(Slot slot)
+    {
+        var cluster = parts.Cluster.Now;
+        var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
+            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : _standingOf(node)
+        );
+        return choice.Node is { } leader && _standingOf(leader) == Standing.Silent;
+    }
+
+    private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
+
+    // Returns the first jobs, as far as they are of one kind.
+    private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
+
+    // A node whose store takes no writes decides nothing, so the next owner may.
+    private static Attempt Unwritable(StoreWrite reason, string? detail) =>
+        reason switch
+        {
+            StoreWrite.Full => new Attempt(Standing.Full, ErrorCause.DiskFull, detail),
+            StoreWrite.Overloaded => new Attempt(Standing.Unwritable, ErrorCause.Busy, detail),
+            _ => new Attempt(Standing.Unwritable, ErrorCause.ReadOnly, detail),
+        };
+
+    // A job is a read and then a write.
+    private SlotQueue.PendingJob Pending(Job job) =>
+        new(job, 2 * parts.Limits.Timeout, Deadline.After(2 * parts.Limits.Timeout, parts.Time));
+
+    private async Unawaited SendAllAsync(Slot? slot, SlotQueue queue, bool isPoll = false)
+    {
+        await SocketLoop.EndOfRound; // the slot's other jobs that have arrived with this one join meanwhile
+        while (TakeArrived(slot?.Index ?? OfHub, queue))
+        {
+            if (queue.NextBatch(parts.Time) is not { Length: > 0 } jobs)
+            {
+                await (queue.Waiting.Count > 0 ? Task.Delay(SlotQueue.Pause, parts.Time) : Task.CompletedTask);
+                continue;
+            }
+
+            try
+            {
+                Activity.Current = queue.Span;
+                var deadline = Deadline.After(parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes), parts.Time);
+                queue.Answer(await SendAsync(slot, jobs, deadline, isPoll), parts.Time);
+            }
+            catch (Exception problem)
+            {
+                queue.Fail(problem); // it costs this batch, and not the slot
+            }
+        }
+    }
+
+    // Returns false if no job is left: the slot is idle then.
+    private bool TakeArrived(int slot, SlotQueue queue)
+    {
+        lock (_lock)
+        {
+            queue.Waiting.AddRange(queue.Arrived);
+            queue.Arrived.Clear();
+            if (queue.Waiting.Count > 0)
+            {
+                return true;
+            }
+
+            if (_busy.GetValueOrDefault(slot) == queue && _busy.Remove(slot) && _spares.Count < SparesMax)
+            {
+                _spares.Push(queue);
+            }
+
+            return false;
+        }
+    }
+
+    // Asks one node after the other, until one takes the jobs. Returns the replies of the first jobs; the others have not run. `asked`: the
+    // receipt that the job asks for.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot? only, Job[] jobs, Deadline deadline, bool isPoll, Receipt? asked = null)
+    {
+        var (cluster, slot, refusal) = (parts.Cluster.Now, only ?? default, NoOwner);
+        var search = new LeaderSearch(parts.Leaders, _standingOf, cluster, only, KindOf(jobs[0]));
+        while (search.Choice is { Node: { } node } choice)
+        {
+            var batch = BatchOf(jobs, choice, asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(only, jobs, choice) : null));
+            var attempt =
+                node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !isPoll)
+                : leader.Takes(slot, batch) ? new Attempt(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
+                : Unwritable(parts.Store.Writable, parts.Store.State.Problem);
+            if (attempt.Result is { Redirect: null } result)
+            {
+                return result.Replies;
+            }
+
+            if (attempt.Result?.Redirect is { } redirect)
+            {
+                refusal = NoLeader;
+                search.Redirected(redirect);
+            }
+            else
+            {
+                refusal = choice.Role != LeaderRole.Owner || cluster.Ring.Owners(slot).Contains(node) ? attempt.Refusal! : refusal;
+                search.Refused(attempt.Standing, attempt.WasReached);
+            }
+
+            if (deadline.HasPassed(parts.Time))
+            {
+                break;
+            }
+        }
+
+        return Array.ConvertAll(FirstOfOneKind(jobs), _ => refusal);
+    }
+
+    // Other nodes are told for a whole batch whether it accepts stale answers, so one job that refuses them decides for all.
+    private JobBatch BatchOf(Job[] jobs, LeaderChoice choice, Receipt? receipt) =>
+        new(choice.IsFallback ? FirstOfOneKind(jobs) : jobs, choice.IsFallback)
+        {
+            Role = choice.Role,
+            Receipt = receipt,
+            IsLastResort = choice.IsLastResort,
+            AcceptsStale = parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),
+        };
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Attempt> CallAsync(
+        ClusterSnapshot cluster,
+        Slot slot,
+        LeaderChoice choice,
+        JobBatch batch,
+        Deadline deadline,
+        bool givesUp
+    )
+    {
+        var node = choice.Node!.Value;
+        batch = PrepareFootprints(batch, node);
+        var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
+        var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
+        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp);
+        switch (reply)
+        {
+            case PeerReply.Ran(var bytes)
+                when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
+                return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
+                    ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
+                    : new Attempt(new JobResult(replies));
+            case PeerReply.Redirected(var redirect):
+                return new Attempt(new JobResult([], redirect));
+            case PeerReply.StaleEpoch(var theirs):
+                return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await parts.LearnAsync(newer, deadline) is not null
+                    ? new Attempt(new JobResult([]))
+                    : new Attempt(Standing.Declining, ErrorCause.Transient, $"{node} is at topology {theirs}; nothing was done.");
+            case PeerReply.Refused(var reason, var detail):
+                return Unwritable(reason, detail);
+            case PeerReply.Overloaded:
+                return new Attempt(Standing.Declining, ErrorCause.Busy, $"{node} is overloaded; nothing was done.");
+            case PeerReply.Unreachable(var detail):
+                var standing = parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : Standing.Declining;
+                return new Attempt(standing, ErrorCause.Unavailable, $"{node}: {detail}") { WasReached = false };
+            default:
+                var problem = $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
+                return batch.IsWrite
+                    ? new Attempt(new JobResult(await RepliesOfLostAsync(batch, problem)))
+                    : new Attempt(Standing.Declining, ErrorCause.Unavailable, problem);
+        }
+    }
+
+    // Clears the footprints of earlier attempts. A node of an earlier release is asked for none, so they stay unknown.
+    private JobBatch PrepareFootprints(JobBatch batch, NodeId node)
+    {
+        Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
+        return Footprint.AreWanted(batch.Jobs) && parts.Peers.Health(node).Version < FrameFormat.VersionOfFootprints
+            ? batch with
+            {
+                Jobs = Array.ConvertAll(batch.Jobs, static job => job with { Footprint = null }),
+            }
+            : batch;
+    }
+
+    // The answer of one node. Without a result nothing was done, and the next node may be asked.
+    private readonly record struct Attempt(JobResult? Result)
+    {
+        public Attempt(Standing standing, ErrorCause cause, string? detail)
+            : this(Result: null) => (Standing, Refusal) = (standing, Errors.Of(cause, detail ?? ""));
+
+        public Standing Standing { get; }
+
+        public Reply? Refusal { get; }
+
+        public bool WasReached { get; init; } = true;
+    }
+}

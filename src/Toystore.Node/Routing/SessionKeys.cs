@@ -1,0 +1,330 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Routing;
+
+/// <summary>Returns the router of a node's commands; null, with the error to reply, if it takes none now.</summary>
+internal delegate CommandRouter? FindCommands(bool writes, out Reply? problem);
+
+/// <summary>
+/// The keys of the cluster as one Redis client uses them. There are two paths (<see cref="GoesToLeader"/>). Plain reads and writes of
+/// strings go through any owner, and on to the leader only if they meet a collection. Everything else is a job for the leader.
+/// </summary>
+internal sealed class SessionKeys(ClientState client, IToystore store, FindCommands findCommands, int valueBytesMax, TimeProvider time)
+    : IKeys
+{
+    private const int AtOnce = 64;
+    private const int BetweenYields = 16;
+    private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+    private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+
+    /// <inheritdoc/>
+    public DateTimeOffset Now => time.GetUtcNow();
+
+    /// <inheritdoc/>
+    public int ValueBytesMax => valueBytesMax;
+
+    /// <inheritdoc/>
+    public int Level => findCommands(writes: false, out _)?.Level ?? ClusterLevel.Newest;
+
+    /// <summary>
+    /// True if a request is a job for the leader of its slot; false if <see cref="StoreCommand.RunAnywhereAsync"/> runs it on these keys.
+    /// <paramref name="followsJobs"/>: true if it would have to wait for earlier jobs of the client, unless it is one itself.
+    /// </summary>
+    public bool GoesToLeader(StoreCommand command, Words request, bool followsJobs = false)
+    {
+        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job.
+        if (command.RunAnywhereAsync is null || client.ReadsWatched(command, request) || command.NeedsLeader?.Invoke(request) == true)
+        {
+            return true;
+        }
+
+        if (command.IsAtomicAcrossSlots && findCommands(writes: true, out _) is { HasHub: true })
+        {
+            return true;
+        }
+
+        // Jobs have the cluster's quorums. With others, an atomic operation reaches the leader as an update.
+        if (client is not { R: null, W: null })
+        {
+            return false;
+        }
+
+        if (!command.IsWrite)
+        {
+            return followsJobs;
+        }
+
+        // DEL of a collection would end at the leader anyway, once its owners have said what it is.
+        return command.KeyFirst == 1
+            && (command.KeyLast == 1 || request.Count == 2)
+            && request.TryKey(1, out var key)
+            && findCommands(writes: true, out _) is { } commands
+            && (followsJobs || !command.IsPlain(request) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
+    }
+
+    /// <summary>Runs a command as a job.</summary>
+    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+
+    /// <summary>Runs a command on the path that it needs, without waiting for elements, and returns its whole reply.</summary>
+    public async ValueTask<Reply> DispatchAsync(Words request, bool isRequest = true)
+    {
+        try
+        {
+            var command = Job.CommandOf(request);
+            var reply = await (
+                GoesToLeader(command, request) ? RunAsync(new Job([request.Kept()]), isRequest) : command.RunAnywhereAsync!(this, request)
+            );
+            return reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+    }
+
+    /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
+    public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
+    {
+        job.Client = client;
+        var running = findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
+        return job is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false }
+            ? SplitIfRefusedAsync(job, running)
+            : running;
+    }
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false)
+    {
+        var (value, problem) = await ReadAsync(key, client.R is null && !hasRoom ? Read : Read with { R = client.R, HasRoom = hasRoom });
+        if (problem is null || problem == Errors.WrongType)
+        {
+            client.CountLookup(isFound: value is not null || problem is not null);
+        }
+
+        return (value, problem);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<(Value? Value, Reply? Problem)> GetForWriteAsync(Key key) =>
+        ReadAsync(key, Read with { R = client.R, RefusesStale = true });
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<Reply?> SetAsync(Key key, Value? value)
+    {
+        var options = client.W is { } w ? Write with { W = w } : Write;
+        var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
+        return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null) =>
+        await store.UpdateAsync(key, update, Write with { W = client.W, Precondition = condition }) switch
+        {
+            WriteOutcome.Done done => (done.Update!, null),
+            WriteOutcome.PreconditionFailed => (null, null),
+            var outcome => (null, Errors.Of(outcome, update)),
+        };
+
+    /// <inheritdoc/>
+    public async ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key)
+    {
+        var (value, problem) = await GetAsync(key);
+        if (problem != Errors.WrongType)
+        {
+            return (KeyLook.Of(value), problem);
+        }
+
+        var reply = await RunPartAsync(Words.Of(NodeCommands.Look, key));
+        return NodeCommands.LookOf(reply) is { } look ? (look, null) : (default, reply);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The reply is by a read just before. The delete itself goes ahead even if that read fails.</remarks>
+    public async ValueTask<Reply> DeleteAsync(Key key) =>
+        await GetForWriteAsync(key) switch
+        {
+            (null, null) => await DeleteHiddenAsync(key),
+            (_, var problem) when problem == Errors.WrongType => await RunPartAsync(Words.Of("del", key)),
+            (_, var problem) when Errors.IsUnavailable(problem) => await DeleteUnreadAsync(key),
+            _ => await SetAsync(key, null) ?? Reply.One,
+        };
+
+    /// <inheritdoc/>
+    public async ValueTask<Reply> ExpireAsync(Key key, Update.Expire expire)
+    {
+        // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
+        var (result, problem) = await UpdateAsync(key, expire);
+        var found = Errors.IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
+        if (found != Errors.WrongType && !(Errors.IsUnavailable(found) && client is { R: null, W: null })) // rounds have the cluster's quorums
+        {
+            return problem ?? Reply.Of(result!.IsChanged);
+        }
+
+        // If the read has failed too, the nearest member may have a collection. Its refusal says less than the first one.
+        var reply = await RunPartAsync(NodeCommands.ToExpire(key, expire));
+        return found == Errors.WrongType || reply is Reply.Integer || Errors.IsUnknown(reply) ? reply : problem!;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.
+    /// </remarks>
+    public ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves) =>
+        findCommands(writes: false, out _)?.Leaving.RunSeriesAsync(() => CopyOrMoveAsync(from, to, replaces, moves))
+        ?? CopyOrMoveAsync(from, to, replaces, moves);
+
+    /// <inheritdoc/>
+    public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
+    {
+        var (replies, taken) = (new Reply[count], 0);
+        await Task.WhenAll(Enumerable.Range(0, Math.Min(count, AtOnce)).Select(_ => RunNextAsync()));
+        return replies;
+
+        async Task RunNextAsync()
+        {
+            while (Interlocked.Increment(ref taken) - 1 is var index && index < count)
+            {
+                if (index % BetweenYields == BetweenYields - 1)
+                {
+                    await Task.Yield(); // reads from memory never wait, and this thread serves sockets too
+                }
+
+                replies[index] = await run(index);
+            }
+        }
+    }
+
+    private static Reply.Error HalfMoved(Reply.Error failure) =>
+        Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");
+
+    // A transaction of nothing but reads and writes that merge goes on in a partition, as a pipeline of its commands.
+    private async ValueTask<Reply> SplitIfRefusedAsync(Job job, ValueTask<Reply> running)
+    {
+        if (await running is var whole && !Errors.IsUnavailable(whole))
+        {
+            return whole;
+        }
+
+        var replies = new Reply[job.Commands.Count];
+        foreach (var (index, request) in job.Commands.Index())
+        {
+            replies[index] = await DispatchAsync(request, isRequest: false);
+        }
+
+        // Nothing was done if every command was refused.
+        return Array.TrueForAll(replies, Errors.IsUnavailable) ? whole : new Reply.Array(replies);
+    }
+
+    // Runs a job for a request that has been counted by its first read or write.
+    private ValueTask<Reply> RunPartAsync(Words request) => RunPartAsync(new Job([request.Kept()]));
+
+    private ValueTask<Reply> RunPartAsync(Job job) => RunAsync(job, isRequest: false);
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<(Value? Value, Reply? Problem)> ReadAsync(Key key, ReadOptions options) =>
+        await store.GetAsync(key, options) switch
+        {
+            ReadOutcome.Found found => (found.Values[^1], null),
+            ReadOutcome.NotFound => (null, null),
+            var outcome => (null, Errors.Of(outcome)),
+        };
+
+    // A key that looks absent may still have a value that lost to a concurrent delete. Readers of siblings see it, so it has to go too.
+    private async ValueTask<Reply> DeleteHiddenAsync(Key key)
+    {
+        var (sibling, problem) = await ReadAsync(key, Read with { Policy = ConflictPolicy.Siblings, R = client.R, RefusesStale = true });
+        if (sibling is null)
+        {
+            return problem is null || problem == Errors.WrongType ? Reply.Zero : problem;
+        }
+
+        // The sibling may instead have been written since the first read. The leader orders the delete with such atomic operations.
+        if (Level >= ClusterLevel.OfDatabaseRights && client is { R: null, W: null })
+        {
+            return await RunPartAsync(Words.Of("del", key));
+        }
+
+        // A leader of an earlier release would leave the sibling.
+        var (written, failure) = await GetForWriteAsync(key);
+        return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
+    }
+
+    // Too few members say what the key holds, but the nearest one may have a collection. A plain delete would leave its elements, and a
+    // write on the other side of a partition would show them all again.
+    private async ValueTask<Reply> DeleteUnreadAsync(Key key)
+    {
+        var dropped = await RunPartAsync(Words.Of(NodeCommands.Drop, key));
+        var failure = dropped == Reply.One ? null : await SetAsync(key, null);
+        return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
+    }
+
+    private async ValueTask<Reply> CopyOrMoveAsync(Key from, Key to, bool replaces, bool moves)
+    {
+        var (value, problem) = await GetForWriteAsync(from);
+        if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
+        {
+            return await MoveCollectionAsync(from, to, replaces);
+        }
+
+        if (problem == Errors.WrongType)
+        {
+            return await RunPartAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+        }
+
+        var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
+        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
+    }
+
+    // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a
+    // write which has come between is not lost.
+    private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
+    {
+        var found = await RunPartAsync(Words.Of(NodeCommands.Version, from));
+        if (found is not Reply.Integer(var version))
+        {
+            return found;
+        }
+
+        if (await RunPartAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
+        {
+            return copied;
+        }
+
+        var delete = Words.Of("del", from).Kept();
+        var ended = await RunPartAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
+        if (ended is Reply.NullArray)
+        {
+            ended = await RunPartAsync(
+                new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true }
+            );
+            if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
+            {
+                return await RunPartAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
+                    ? Errors.MaybeDone($"The new key may lack the last writes of the old one: {text}")
+                    : copied;
+            }
+        }
+
+        return ended is Reply.Error failure ? HalfMoved(failure) : copied;
+
+        WordList Copy(bool replaces) => Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, 0).Kept();
+    }
+
+    private async ValueTask<Reply> CopyAsync(Value value, Key to, bool replaces)
+    {
+        if (replaces)
+        {
+            return await SetAsync(to, value) ?? Reply.One;
+        }
+
+        var (result, refused) = await UpdateAsync(to, new Update.Swap(value), new Precondition.Absent());
+        return refused ?? Reply.Of(result is not null);
+    }
+}

@@ -1,0 +1,330 @@
+using System.Diagnostics;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Voting;
+
+/// <summary>
+/// Has proposals voted on, then stored, and only then answered (docs/protocols/atomic.md, rules 2 to 6). Each step of all proposals takes
+/// one message to each owner. Each proposal succeeds or fails by itself. For one use.
+/// </summary>
+/// <param name="parts">The parts.</param>
+/// <param name="cluster">The topology of the proposals' ballots.</param>
+/// <param name="settle">Finds out what has become of a proposal that has failed after a vote may have been cast.</param>
+internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluster, Func<Proposal, Task<ProposalFate>> settle)
+{
+    private readonly List<Proposal> _open = [];
+    private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
+
+    /// <summary>
+    /// Adds a proposal, before <see cref="Run"/>. <paramref name="mayShare"/>: true if its slot may have others in the same round.
+    /// </summary>
+    public void Add(Proposal proposal, ICommitListener listener, bool mayShare = false)
+    {
+        proposal.Listener = listener;
+        if (mayShare && !(_shared ??= []).TryAdd(proposal.Parts[0].Lead, proposal))
+        {
+            _shared[proposal.Parts[0].Lead].Absorb(proposal);
+            return;
+        }
+
+        _open.Add(proposal);
+    }
+
+    /// <summary>Begins to run all proposals.</summary>
+    public void Run()
+    {
+        // Step 6 of an INCR (ARCHITECTURE.md): the owners vote on the records.
+        _open.RemoveAll(proposal => !TryBegin(proposal));
+        if (_open.Count > 0)
+        {
+            _ = VoteAsync();
+        }
+    }
+
+    private static void End(Proposal proposal, WriteOutcome? outcome)
+    {
+        (var listener, proposal.Listener) = (proposal.Listener, null!);
+        listener.Committed(outcome);
+    }
+
+    private static void Fail(List<Proposal> proposals, Exception problem)
+    {
+        foreach (var proposal in proposals.Where(static proposal => proposal.Listener is not null))
+        {
+            proposal.Parts.ForEach(static part => part.Lead.End());
+            proposal.Listener.Failed(problem);
+        }
+    }
+
+    // Ends a proposal, and returns false, if one of its ballots has ended or has a proposal under way.
+    private bool TryBegin(Proposal proposal)
+    {
+        var begun = 0;
+        while (
+            begun < proposal.Parts.Count
+            && proposal.Parts[begun].Lead is var lead
+            && IsCurrent(lead)
+            && (!proposal.IsVoted || lead.TryPropose())
+        )
+        {
+            begun++;
+        }
+
+        if (begun < proposal.Parts.Count)
+        {
+            proposal.Parts[..(proposal.IsVoted ? begun : 0)].ForEach(static part => part.Lead.Withdraw());
+            End(proposal, null);
+            return false;
+        }
+
+        ProposedSlot[] slots = proposal is { Parts.Count: > 1, HasRecords: true }
+            ? [.. proposal.Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))]
+            : [];
+        for (var index = 0; proposal.IsVoted && index < proposal.Parts.Count; index++)
+        {
+            proposal.Parts[index].Seal(proposal.Name, slots);
+        }
+
+        return true;
+    }
+
+    private bool IsCurrent(SlotLead lead) => !lead.HasEnded && cluster.Topology.SinceOf(lead.Slot) == lead.Ballot.Since;
+
+    private SlotCalls CallsFor(VoteKind kind, List<Proposal> proposals)
+    {
+        var isSynced = proposals.Exists(static proposal => proposal.IsVoted && proposal.Durability == WriteDurability.Fsync);
+        return new(
+            parts,
+            cluster,
+            new PeerRequest.Votes(kind, cluster.Self, []) { Durability = isSynced ? Durability.Fsync : Durability.Os }
+        );
+    }
+
+    // Gives each proposal half of its time for a step, and leaves the rest for the next one or for a recovery. Returns the last deadline.
+    private Deadline BeginStep(List<Proposal> proposals)
+    {
+        var (now, last) = (parts.Time.GetTimestamp(), long.MinValue);
+        foreach (var proposal in proposals)
+        {
+            proposal.Due = new Deadline(now + ((proposal.Deadline.Timestamp - now) / 2));
+            last = Math.Max(last, proposal.Deadline.Timestamp);
+        }
+
+        return new Deadline(last);
+    }
+
+    private static ValueTask NextAsync(SlotCalls calls, int arrivals, List<Proposal> open) =>
+        open.Count > 0 ? calls.NextAsync(arrivals, new Deadline(open.Min(static each => each.Due.Timestamp))) : default;
+
+    private async Unawaited VoteAsync()
+    {
+        try
+        {
+            if (parts.Coordinator.HasMetFullDisks && _open.Exists(static proposal => proposal.NeedsRoom))
+            {
+                await RefuseWithoutRoomAsync();
+            }
+
+            var (calls, due) = (CallsFor(VoteKind.Propose, _open), BeginStep(_open));
+            var held = Ask(calls);
+            for (calls.Send(due); _open.Count > 0; )
+            {
+                var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
+                if (held?.RemoveWhere(part => TryRelease(calls, part)) > 0)
+                {
+                    calls.Send(due);
+                    continue;
+                }
+
+                List<Proposal>? chosen = null;
+                _open.RemoveAll(proposal => TryAdvance(calls, proposal, held, !areOver && now < proposal.Due.Timestamp, ref chosen));
+                if (chosen is not null)
+                {
+                    _ = StoreAsync(calls, chosen);
+                }
+
+                await NextAsync(calls, arrivals, _open);
+            }
+        }
+        catch (Exception problem)
+        {
+            Fail(_open, problem);
+        }
+    }
+
+    // A proposal that some owners vote for and full ones refuse would be recovered into their reserve (rule 12).
+    private async Task RefuseWithoutRoomAsync()
+    {
+        var (growing, calls) = (_open.FindAll(static proposal => proposal.NeedsRoom), CallsFor(VoteKind.Propose, []));
+        foreach (var part in growing.SelectMany(static proposal => proposal.Parts))
+        {
+            part.FirstCall = calls.AddForOwners(
+                new SlotQuestion(part.Slot, new SlotVote(part.Lead.Ballot, 0, null), VoteOptions.NeedsRoom)
+            );
+        }
+
+        var due = Deadline.After(growing.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
+        calls.Send(due);
+        await calls.UntilAsync(due, () =>
+            growing.TrueForAll(proposal => proposal.Parts.TrueForAll(part => !TallyOf(calls, part).IsPending))
+        );
+        foreach (
+            var proposal in growing.Where(proposal =>
+                proposal.Parts.Exists(part => TallyOf(calls, part) is { HasQuorum: false } tally && tally.Has(VoteVerdict.Full))
+            )
+        )
+        {
+            parts.Coordinator.NoteFullDisks();
+            proposal.Parts.ForEach(static part => part.Lead.Withdraw());
+            _open.Remove(proposal);
+            End(proposal, VotingParts.RefusalOf(VoteVerdict.Full));
+        }
+    }
+
+    // Returns the parts in which this node votes only after another owner has: its own digests prove nothing, and a recovery could choose
+    // a proposal on its vote alone.
+    private HashSet<ProposalPart>? Ask(SlotCalls calls)
+    {
+        HashSet<ProposalPart>? held = null;
+        foreach (var proposal in _open)
+        {
+            var options =
+                proposal.IsRecovery ? VoteOptions.IsRecovered | VoteOptions.UsesReserve
+                : proposal.NeedsRoom ? VoteOptions.None
+                : VoteOptions.UsesReserve;
+            foreach (var part in proposal.Parts)
+            {
+                var (question, isHeld) = (new SlotQuestion(part.Slot, part.Vote, options), proposal.IsVoted && part.Digests.Length > 0);
+                var (checking, first) = (part.Digests.Length > 0 ? question with { Digests = part.Digests } : question, int.MaxValue);
+                foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+                {
+                    first = Math.Min(first, owner == cluster.Self ? calls.Add(owner, question, isHeld) : calls.Add(owner, checking));
+                }
+
+                part.FirstCall = first;
+                if (isHeld)
+                {
+                    (held ??= []).Add(part);
+                }
+            }
+        }
+
+        return held;
+    }
+
+    private bool TryRelease(SlotCalls calls, ProposalPart part)
+    {
+        var tally = TallyOf(calls, part);
+        var mayVote = tally.Agreed > 0 && !part.Lead.HasEnded;
+        if (mayVote && tally.IsPending)
+        {
+            calls.Release(part.FirstCall + cluster.PositionOfSelf(part.Slot));
+        }
+
+        return mayVote;
+    }
+
+    private SlotTally TallyOf(SlotCalls calls, ProposalPart part, int? w = null)
+    {
+        var tally = new SlotTally(VotingParts.VotesNeeded(cluster, part.Slot, w).Begin());
+        var owners = cluster.Ring.AllOwners(part.Slot).Length;
+        for (var owner = 0; owner < owners; owner++)
+        {
+            tally.Add(owner, calls[part.FirstCall + owner]?.Verdict);
+        }
+
+        return tally;
+    }
+
+    private ProposalTally TallyOf(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held = null, int? w = null)
+    {
+        var tally = new ProposalTally(proposal.IsVoted, proposal.HasRecords, proposal.IsRecovery);
+        foreach (var part in proposal.Parts)
+        {
+            tally.Add(TallyOf(calls, part, w), isOwnVoteHeld: held?.Contains(part) == true);
+        }
+
+        return tally;
+    }
+
+    // Takes the step that the votes call for. Returns false if the proposal has to wait for more of them.
+    private bool TryAdvance(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, ref List<Proposal>? chosen)
+    {
+        var tally = TallyOf(calls, proposal, held);
+        switch (tally.AfterVoting(mayWait))
+        {
+            case ProposalStep.Wait:
+                return false;
+            case ProposalStep.Chosen:
+                (chosen ??= []).Add(proposal);
+                return true;
+            case ProposalStep.Stored:
+                Finish(calls, proposal, new WriteOutcome.Done(default, tally.Copies, proposal.Durability));
+                return true;
+            case ProposalStep.Refused:
+                Abandon(proposal, tally, held);
+                End(proposal, RefusalOf(tally));
+                return true;
+            case ProposalStep.Recover:
+                Abandon(proposal, tally, held);
+                _ = SettleAsync(proposal, RefusalOf(tally));
+                return true;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private static WriteOutcome.NotDone? RefusalOf(in ProposalTally tally) =>
+        tally.MayRunAgain ? null : VotingParts.RefusalOf(tally.Reason);
+
+    // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.
+    private void Abandon(Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)
+    {
+        if (tally.Reason == VoteVerdict.Full)
+        {
+            parts.Coordinator.NoteFullDisks();
+        }
+
+        foreach (var part in proposal.Parts)
+        {
+            held?.Remove(part);
+            part.Lead.MustRead = part.Digests.Length > 0;
+            if (tally.EndsBallots)
+            {
+                part.Lead.End();
+            }
+            else if (proposal.IsVoted)
+            {
+                part.Lead.Withdraw();
+            }
+        }
+    }
+
+    // Rule 6: only a recovery can tell what has become of the proposal. `refusal`: the outcome if it was never chosen.
+    private async Unawaited SettleAsync(Proposal proposal, WriteOutcome? refusal)
+    {
+        try
+        {
+            var (usual, asked) = (
+                VotingParts.VotesNeeded(cluster, proposal.Parts[0].Slot),
+                VotingParts.VotesNeeded(cluster, proposal.Parts[0].Slot, proposal.W)
+            );
+            var fate = await settle(proposal);
+            End(
+                proposal,
+                fate == ProposalFate.NeverChosen ? refusal
+                    : fate == ProposalFate.Stored && asked == usual ? new WriteOutcome.Done(default, usual.Most, proposal.Durability)
+                    : new WriteOutcome.Unknown(asked.Most, 0, "The leader lost its quorum before the key's owners confirmed the write.")
+            );
+        }
+        catch (Exception problem)
+        {
+            Fail([proposal], problem);
+        }
+    }
+}
