@@ -4,8 +4,8 @@ using Toystore.Core.Healing;
 namespace Toystore.Node.Copies;
 
 /// <content>
-/// The slots whose votes this node has yet to copy (docs/protocols/atomic.md, rule 10). Plain requests may use a slot before that, but the
-/// disk does not say that it is known, so the next process begins again.
+/// The slots whose votes this node has yet to copy (docs/protocols/atomic.md, rule 10). Reads may use a slot before that, once it is
+/// checked for open votes. But the disk does not say that it is known, so the next process begins again.
 /// </content>
 internal sealed partial class KnownSlots
 {
@@ -24,13 +24,37 @@ internal sealed partial class KnownSlots
     /// after the topology <paramref name="document"/>. <paramref name="refillAgain"/>: the slots whose data count only if they are copied
     /// from now on.
     /// </summary>
-    public ValueTask<bool> KnowVotesAsync(SlotSet slots, MissingVotes missed, ulong document, SlotSet refillAgain)
+    public ValueTask<bool> KnowVotesAsync(SlotSet slots, MissingVotes missed, ulong document, SlotSet refillAgain) =>
+        TryAdvance(slots, missed, document, refillAgain, static (missing, done) => missing.Without(done)) ? KeepAsync() : new(false);
+
+    /// <summary>Returns the slots that are refilled, but answer no reads because they are <see cref="MissingVotes.Unchecked"/>.</summary>
+    public SlotSet AwaitingCheck()
+    {
+        lock (_lock)
+        {
+            var slots = Missing.Unchecked.Copy();
+            slots.ExceptWith(_unknown);
+            return slots;
+        }
+    }
+
+    /// <summary>Notes that some slots had no open vote. The arguments are those of <see cref="KnowVotesAsync"/>.</summary>
+    public void NoteChecked(SlotSet slots, MissingVotes missed, ulong document, SlotSet refillAgain) =>
+        _ = TryAdvance(slots, missed, document, refillAgain, static (missing, done) => missing.WithChecked(done));
+
+    private bool TryAdvance(
+        SlotSet slots,
+        MissingVotes missed,
+        ulong document,
+        SlotSet refillAgain,
+        Func<MissingVotes, SlotSet, MissingVotes> advance
+    )
     {
         lock (_lock)
         {
             if (_missing.Losses != missed.Losses)
             {
-                return new(false);
+                return false;
             }
 
             slots.ExceptWith(SlotSet.ChangedAfter(_ring.Topology, document));
@@ -41,34 +65,38 @@ internal sealed partial class KnownSlots
             }
 
             _unknown.UnionWith(refillAgain);
-            _missing = _missing.Without(slots);
+            _missing = advance(_missing, slots);
             Publish();
+            return true;
         }
-
-        return KeepAsync();
     }
 }
 
 /// <summary>The slots whose votes an owner lacks. The sets are never modified.</summary>
 /// <param name="All">The slots in which the owner's promises do not count: those that it has gained, or has lost something of.</param>
 /// <param name="Lost">Those of them in which it may have forgotten a promise, and therefore does not vote either.</param>
+/// <param name="Unchecked">The lost slots in which a leader may still be storing records that the lost disk has confirmed. A refill can
+/// miss those records, so the owner answers no reads there.</param>
 /// <param name="Losses">The number of losses so far.</param>
-internal sealed record MissingVotes(SlotSet All, SlotSet Lost, int Losses)
+internal sealed record MissingVotes(SlotSet All, SlotSet Lost, SlotSet Unchecked, int Losses)
 {
     /// <summary>No slots.</summary>
-    public static readonly MissingVotes None = new(new SlotSet(), new SlotSet(), 0);
+    public static readonly MissingVotes None = new(new SlotSet(), new SlotSet(), new SlotSet(), 0);
 
     /// <summary>Returns these without some slots.</summary>
-    public MissingVotes Without(SlotSet slots) => this with { All = Except(All, slots), Lost = Except(Lost, slots) };
+    public MissingVotes Without(SlotSet slots) => new(Except(All, slots), Except(Lost, slots), Except(Unchecked, slots), Losses);
+
+    /// <summary>Returns these with some slots no longer <see cref="Unchecked"/>.</summary>
+    public MissingVotes WithChecked(SlotSet slots) => this with { Unchecked = Except(Unchecked, slots) };
 
     /// <summary>Returns those of these that are among some slots.</summary>
     public MissingVotes Within(SlotSet slots) => Without(Except(All, slots));
 
     /// <summary>Returns these with slots whose ownership has just begun.</summary>
-    public MissingVotes Gaining(SlotSet slots) => this with { All = Union(All, slots), Lost = Except(Lost, slots) };
+    public MissingVotes Gaining(SlotSet slots) => Without(slots) with { All = Union(All, slots) };
 
     /// <summary>Returns these with slots of which something is lost.</summary>
-    public MissingVotes Losing(SlotSet slots) => new(Union(All, slots), Union(Lost, slots), Losses + 1);
+    public MissingVotes Losing(SlotSet slots) => new(Union(All, slots), Union(Lost, slots), Union(Unchecked, slots), Losses + 1);
 
     private static SlotSet Except(SlotSet all, SlotSet some)
     {

@@ -35,7 +35,7 @@ internal sealed partial class KnownSlots
     private readonly DamagedKeys _damaged = new();
     private volatile Ring _ring;
     private volatile SlotSet _shared; // slots with other owners, who may have what this node lacks; replaced, never modified
-    private SlotSet? _view; // the unknown slots; replaced, never modified; null if there are none
+    private SlotSet? _view; // the slots that answer no reads; replaced, never modified; null if there are none
     private Task _turn = Task.CompletedTask;
 
     public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
@@ -411,7 +411,7 @@ internal sealed partial class KnownSlots
 
     private SlotSet Doubtful()
     {
-        var doubtful = _unknown.Copy();
+        var doubtful = Unreadable();
         doubtful.UnionWith(_refilling.Lacking);
         foreach (var slot in _damaged.Slots)
         {
@@ -422,5 +422,16 @@ internal sealed partial class KnownSlots
         return doubtful;
     }
 
-    private void Publish() => Volatile.Write(ref _view, _unknown.Count == 0 ? null : _unknown.Copy());
+    private SlotSet Unreadable()
+    {
+        var unreadable = _unknown.Copy();
+        unreadable.UnionWith(Missing.Unchecked);
+        return unreadable;
+    }
+
+    private void Publish()
+    {
+        var unreadable = Unreadable();
+        Volatile.Write(ref _view, unreadable.Count == 0 ? null : unreadable);
+    }
 }

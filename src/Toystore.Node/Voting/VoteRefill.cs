@@ -15,6 +15,10 @@ namespace Toystore.Node.Voting;
 /// <remarks>
 /// A lost disk may have had promises and votes that a leader still counts on. So all other owners are asked for the highest ballot that
 /// they know, and then refuse every ballot up to that: the <em>fence</em>. Their votes are copied with that, and the data after it.
+/// <para>
+/// Reads need not wait for an owner that is down. The lost disk has confirmed only records that were chosen, and their vote stays open
+/// until a quorum has stored them. So once enough other owners show no open vote, a refill finds all of those records.
+/// </para>
 /// </remarks>
 /// <param name="parts">The parts.</param>
 /// <param name="mint">The source of dots, whose actor names this process in anti-entropy.</param>
@@ -66,6 +70,7 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
                 )
                 {
                     await CopyAsync(cluster, missing);
+                    await CheckForOpenVotesAsync(cluster, missing);
                 }
             }
         }
@@ -92,7 +97,7 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         var lost = slots.Copy();
         lost.IntersectWith(missing.Lost);
         var fence = lost.Count > 0 ? parts.Log.Highest : 0;
-        var (copied, votes) = await AskAsync(cluster, slots.ToArray(), lost, fence);
+        var (copied, votes) = await AskAsync(cluster, slots.ToArray(), lost, fence, slot => (cluster.Ring.Owners(slot).Length / 2) + 1);
         if (
             copied.Count == 0
             || (fence > 0 && !await parts.Log.FenceAsync(fence))
@@ -105,12 +110,45 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
-        if (again.Count > 0)
+        DiscardRunningExchanges(again);
+        await parts.Known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
+    }
+
+    // Lets refilled slots answer reads without a fence. A slot that has ever had a vote is refilled once more first.
+    private async Task CheckForOpenVotesAsync(ClusterSnapshot cluster, MissingVotes missing)
+    {
+        var slots = parts.Known.AwaitingCheck();
+        if (slots.Count == 0)
+        {
+            return;
+        }
+
+        var (idle, votes) = await AskAsync(cluster, slots.ToArray(), lost: new SlotSet(), fence: 0, slot =>
+            cluster.Ring.QuorumsOf(slot).Strict.Covering
+        );
+        var again = new SlotSet();
+        foreach (var (slot, vote) in votes)
+        {
+            if (vote.Open is null)
+            {
+                again.Add(slot);
+            }
+            else
+            {
+                idle.Remove(slot);
+            }
+        }
+
+        DiscardRunningExchanges(again);
+        parts.Known.NoteChecked(idle, missing, cluster.Epoch.Number, again);
+    }
+
+    private void DiscardRunningExchanges(SlotSet refillAgain)
+    {
+        if (refillAgain.Count > 0)
         {
             mint.Abandon(mint.Actor, "the comparisons that began before its votes were copied do not count");
         }
-
-        await parts.Known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
     }
 
     // Learns the highest ballot of a member. Returns false if it shares any of the slots and does not answer.
@@ -131,7 +169,8 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         ClusterSnapshot cluster,
         Slot[] slots,
         SlotSet lost,
-        ulong fence
+        ulong fence,
+        Func<Slot, int> answersNeeded
     )
     {
         var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []) { Fence = fence });
@@ -147,7 +186,11 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         var (copied, votes) = (new SlotSet(), new List<(Slot, SlotVote)>());
         foreach (var (slot, first) in slots.Zip(firsts))
         {
-            if (LatestOf(cluster, calls, slot, first, lost.Contains(slot)) is { } latest && copied.Add(slot) && latest != default)
+            if (
+                LatestOf(cluster, calls, slot, first, lost.Contains(slot), answersNeeded(slot)) is { } latest
+                && copied.Add(slot)
+                && latest != default
+            )
             {
                 votes.Add((slot, latest));
             }
@@ -156,8 +199,8 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         return (copied, votes);
     }
 
-    // Returns null unless all other owners have answered or, for a gained slot, a majority of the readable ones that count.
-    private static SlotVote? LatestOf(ClusterSnapshot cluster, SlotCalls calls, Slot slot, int first, bool isLost)
+    // Returns null unless all other owners have answered or, if the slot needs no fence, enough readable ones that have their votes.
+    private static SlotVote? LatestOf(ClusterSnapshot cluster, SlotCalls calls, Slot slot, int first, bool isLost, int needed)
     {
         var owners = cluster.Ring.AllOwners(slot);
         var (latest, readable, counted, areAll) = (default(SlotVote), cluster.Ring.Owners(slot).Length, 0, true);
@@ -174,6 +217,6 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
             }
         }
 
-        return areAll || (!isLost && counted > readable / 2) ? latest : null;
+        return areAll || (!isLost && counted >= needed) ? latest : null;
     }
 }

@@ -14,6 +14,8 @@ namespace Toystore.Tests.Node.Voting;
 /// <summary>Owners that have lost their votes, or have gained a slot (docs/protocols/atomic.md, rule 10).</summary>
 public sealed class VoteRefillTests
 {
+    private static readonly ClusterShape FiveOwners = VotingWorld.Five with { N = 5, R = 3, W = 3 };
+
     [Fact]
     public void An_owner_with_a_new_disk_does_not_count_until_all_others_have_answered() =>
         Run(
@@ -31,6 +33,72 @@ public sealed class VoteRefillTests
                 Assert.Equal("2", await cluster.AskAsync(owners[1], "incr {t}"));
             }
         );
+
+    // The leader counts its own store, that of the disk that is then lost, and one that arrives after the refill.
+    [Fact]
+    public void An_increment_that_a_refill_has_overtaken_is_not_lost() =>
+        TestCluster.Run(FiveOwners with { Set = static options => options.Timeout = TimeSpan.FromSeconds(30) }, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            var (leader, next, wiped, late) = (owners[0], owners[1], owners[3], owners[4]);
+            await cluster.AskAsync(leader, "incr {t}");
+            await cluster.PassAsync(1000);
+            foreach (var other in owners[1..])
+            {
+                cluster.Link(other, leader).Rule = static request => request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver;
+                cluster.Link(leader, other).Rule = request =>
+                    request is PeerRequest.ReadDigest or PeerRequest.ReadContainer
+                    || (request is PeerRequest.Votes votes && (votes.Kind != VoteKind.Store || other == wiped || other == late))
+                        ? Passage.Deliver
+                        : Passage.Refuse;
+            }
+
+            cluster.Link(leader, late).Hold();
+            var second = cluster.AskAsync(leader, "incr {t}");
+            await cluster.PassAsync(50);
+            cluster.Crash(wiped);
+            cluster.Cut(leader, wiped);
+            await cluster.StartWithAsync(wiped, disk: null);
+            await cluster.PassAsync(10_000);
+            Assert.False(second.IsCompleted);
+            foreach (var other in owners[1..4])
+            {
+                cluster.Link(other, late).Rule = OnlyVotes;
+                cluster.Link(late, other).Rule = OnlyVotes;
+            }
+
+            cluster.Link(leader, late).Release();
+            Assert.Equal("2", await second);
+            await cluster.PassAsync(2000);
+            cluster.Crash(leader);
+
+            // Only the late owner has the increment, and it answers no reads.
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(next, "incr {t}"));
+            cluster.Heal();
+            await cluster.PassAsync(60_000);
+            Assert.True(cluster.Nodes[wiped].Engine.Known.Knows(Slot.Of("{t}")));
+            Assert.Equal("3", await cluster.AskAsync(next, "incr {t}"));
+
+            static Passage OnlyVotes(PeerRequest request) => request is PeerRequest.Votes ? Passage.Deliver : Passage.Refuse;
+        });
+
+    [Theory]
+    [InlineData(5, 3, 3)]
+    [InlineData(3, 1, 3)]
+    public void An_owner_with_a_new_disk_answers_reads_although_another_stays_down(int n, int r, int w) =>
+        TestCluster.Run(FiveOwners with { Members = n, N = n, R = r, W = w }, async cluster =>
+        {
+            await cluster.AskAsync(0, "incr {t}");
+            await cluster.PutAsync(0, "plain", "v");
+            await cluster.PassAsync(1000);
+            cluster.Crash(0);
+            cluster.Crash(1);
+            await cluster.StartWithAsync(1, disk: null);
+            await cluster.PassAsync(20_000);
+            cluster.Crash(2);
+            Assert.Equal("1", await cluster.ReadAsync(1, "{t}"));
+            Assert.Equal("v", await cluster.ReadAsync(1, "plain"));
+        });
 
     [Fact]
     public void The_ballots_from_before_the_loss_of_a_disk_are_void() =>
