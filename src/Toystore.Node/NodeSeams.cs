@@ -24,6 +24,9 @@ namespace Toystore.Node;
 /// <param name="Log">The log.</param>
 internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvider Time, Random Random, ILogger Log)
 {
+    /// <summary>The value of <see cref="PromptHintsMax"/> outside of tests.</summary>
+    public const int DefaultPromptHintsMax = 1000;
+
     /// <summary>
     /// The transport for membership's packets; null for a node that judges others by its links alone. The node disposes of it.
     /// </summary>
@@ -99,7 +102,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     public bool BatchesSingleWrites { get; init; } = true;
 
     /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
-    public int PromptHintsMax { get; init; } = 1000;
+    public int PromptHintsMax { get; init; } = DefaultPromptHintsMax;
 
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();

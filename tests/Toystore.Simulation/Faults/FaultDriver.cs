@@ -99,7 +99,7 @@ internal sealed class FaultDriver
                 break;
             case FaultKind.BitFlip:
                 node.Disk.DamageAny(
-                    fault.Severity < 0.1 ? StoreArea.System : StoreArea.Data,
+                    AreaDamagedBy(fault),
                     fault.Severity < 0.5 ? Damage.FlippedBit : Damage.UnreadableBlock,
                     _chance,
                     spared: _world.Nodes.Count == 1 ? HostedAcceptor.Place : null // nobody could give the topology back
@@ -148,27 +148,25 @@ internal sealed class FaultDriver
                 await node.StartAsync();
                 break;
             case FaultKind.Wipe:
+                if (_world.Shape is { Bank: not null, IsElastic: true })
+                {
+                    await UntilAsync(() => _world.Ring.Topology.MovingCount > 0);
+                }
+
                 node.Kill(powerLoss: true);
                 node.Wipe();
                 await StayDownAsync(node, fault);
                 break;
             case FaultKind.RollBack:
-                var earlier = node.Disk.Snapshot();
-                await LastAsync(fault);
-                node.Kill(powerLoss: false);
-                node.RollBack(earlier);
-                await node.StartAsync();
+                await RollBackLaterAsync(node, fault, node.Disk.Snapshot(), node.Tide);
                 break;
             case FaultKind.RollBackToCleanStop:
                 node.Hold();
                 await node.StopAsync();
-                var stopped = node.Disk.Snapshot();
+                var (stopped, tide) = (node.Disk.Snapshot(), node.Tide);
                 node.Release();
                 await node.StartAsync();
-                await LastAsync(fault);
-                node.Kill(powerLoss: false);
-                node.RollBack(stopped);
-                await node.StartAsync();
+                await RollBackLaterAsync(node, fault, stopped, tide);
                 break;
             default:
                 await LastAsActiveAsync(fault, static () => { });
@@ -193,6 +191,36 @@ internal sealed class FaultDriver
             node.Kill(powerLoss: false);
             await node.StartAsync();
         }
+    }
+
+    private StoreArea AreaDamagedBy(Fault fault) =>
+        fault.Severity < 0.1 ? StoreArea.System
+        : _world.Shape.Bank is not null && fault.Number % 4 == 0 ? StoreArea.Votes
+        : StoreArea.Data;
+
+    // The bank's oracle excuses nothing, so there the copy first has to be old enough for the other members to detect it.
+    private async Task RollBackLaterAsync(SimulatedNode node, Fault fault, DiskSnapshot copy, ulong tideOfCopy)
+    {
+        await LastAsync(fault);
+        if (_world.Shape.Bank is not null && !await UntilAsync(() => node.AllRememberMoreThan(tideOfCopy)))
+        {
+            return;
+        }
+
+        node.Kill(powerLoss: false);
+        node.RollBack(copy);
+        await node.StartAsync();
+    }
+
+    // Returns false if all faults end before the condition holds.
+    private async Task<bool> UntilAsync(Func<bool> holds)
+    {
+        while (!_isOver && !holds())
+        {
+            await _world.Loop.PassAsync(TimeSpan.FromMilliseconds(50));
+        }
+
+        return holds();
     }
 
     private void Jump(SimulatedNode node, TimeSpan ahead)

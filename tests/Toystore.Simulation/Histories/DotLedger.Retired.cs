@@ -30,6 +30,11 @@ internal sealed partial class DotLedger
             }
         }
 
+        if (left is not null)
+        {
+            _lostDisks.Add(node);
+        }
+
         _unsynced.RemoveWhere(each => each.Node == node);
         _retired.Add(node);
         return left;

@@ -42,6 +42,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     private readonly HashSet<(int Node, Key Key)> _unknowing = [];
     private readonly HashSet<int> _replaced = [];
     private readonly HashSet<int> _retired = [];
+    private readonly HashSet<int> _lostDisks = [];
     private readonly Dictionary<(int Node, int Row), ulong[]> _floors = [];
     private readonly HashSet<(int Node, int Row)> _damagedFloors = []; // until their record is written again
 
@@ -50,6 +51,11 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
 
     /// <summary>Hears of every live dot that is written to a disk, and who wrote it there first.</summary>
     public Action<StoredDot, StoredDot>? Stored { get; set; }
+
+    /// <summary>
+    /// The number of nodes whose disk was wiped, rolled back, corrupted, removed with data on it, or lost power without fsync.
+    /// </summary>
+    public int LostDisks => _lostDisks.Count;
 
     /// <summary>Dots of a key that were ever live on a disk, in the order in which they appeared.</summary>
     public IReadOnlyList<Dot> DotsOf(Key key) => _dotsOf.GetValueOrDefault(key) ?? [];
@@ -258,6 +264,12 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
             _replaced.Add(node);
             _unknowing.RemoveWhere(each => each.Node == node);
             _damagedPlatters.RemoveWhere(each => each.Node == node);
+        }
+
+        var isHarmless = how == DiskLoss.Nothing || (how == DiskLoss.PowerCut && cluster.Durability == WriteDurability.Fsync);
+        if (!isHarmless)
+        {
+            _lostDisks.Add(node);
         }
 
         var moment = tick();

@@ -67,7 +67,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
         {
             IsWhole = true,
         };
-        var lost = history.Ledger.Lost(dots, fact, command.Key);
+        var lost = command.IsAtomic && MustKeepAtomic(command.Key) ? 0 : history.Ledger.Lost(dots, fact, command.Key);
         if (command.Holders == 0)
         {
             // Stand-ins may have counted, and these do not say what they have lost.
@@ -88,12 +88,16 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             .SelectMany(static version => version.Batch)
             .Any(version => history.Ledger.LossesOf(version.Dot).Count + history.Ledger.HintLossesOf(version.Dot).Count > 0);
 
+    /// <summary>True if disks have lost one of some versions of a key, in a way that atomic operations need not survive.</summary>
+    public bool IsLossExcused(Key key, IEnumerable<StoredVersion> versions) => !MustKeepAtomic(key) && WasAnyLost(versions);
+
     /// <summary>Returns the tombstones that know a version of an item.</summary>
     public List<StoredVersion> RemovalsOf(Item item) =>
         [.. SuccessorsOf(item).Where(static later => later.Sibling.Kind == ValueKind.Tombstone)];
 
-    /// <summary>True if an item may have been moved to this list twice, because a disk has lost the first move.</summary>
-    public bool MayBeTwice(Item item) => item.Source is { } source && RemovalsOf(source) is { Count: > 1 } removals && WasAnyLost(removals);
+    /// <summary>True if an item may have been moved to this list twice, because disks have lost the first move.</summary>
+    public bool MayBeTwice(Item item) =>
+        item.Source is { } source && RemovalsOf(source) is { Count: > 1 } removals && IsLossExcused(source.Key, removals);
 
     /// <summary>Returns where the versions of an item are now, for a person.</summary>
     public string Whereabouts(Item item) =>
@@ -109,6 +113,10 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
                 .Ledger.OwnersOf(record)
                 .Select(owner => $"{DotLedger.IdOf(owner)} has {history.Ledger.Visible(owner, record).Container}")
         );
+
+    // Atomic operations survive one lost disk, unless it had the only copy, or nobody can detect the loss.
+    private bool MustKeepAtomic(Key key) =>
+        history.Ledger.LostDisks <= (commands.QuorumsOf(key).Copies > 1 ? 1 : 0) && !cluster.HadUndetectableRollBack;
 
     // A field that was written again goes with its later value, whose removal need not know the earlier one.
     private static bool HasReplaced(Item later, Item item) =>

@@ -8,7 +8,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// HINCRBY, and a transaction that watches its key, give no number twice, and a counter is never less than what was acknowledged, nor more
-/// than what may have happened. If disks have lost an increment that a later one has missed, only the upper bound is demanded.
+/// than what may have happened. One lost disk is no excuse (see <see cref="ItemExpectations.IsLossExcused"/>).
 /// </summary>
 internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory commands, ItemExpectations expectations) : IOracle
 {
@@ -36,7 +36,7 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
             if (
                 (isBefore || (command.IsAtomic && other.Number == count))
                 && expectations.Reaches(other, [.. versions, .. commands.VersionsOf(command.Key)], command)
-                && !HasMissedLostWrite(versions)
+                && !HasMissedLostWrite(command.Key, versions)
             )
             {
                 Report($"An increment is lost: {command} says {count}, beside {other}. {expectations.Holdings(versions[0].Record)}.");
@@ -52,9 +52,9 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
                 .Where(static version => version.Sibling.Kind == ValueKind.Element),
         ];
 
-    private bool HasMissedLostWrite(List<StoredVersion> versions) =>
+    private bool HasMissedLostWrite(Key key, List<StoredVersion> versions) =>
         versions.Exists(second =>
-            versions.Exists(first => first.Moment < second.Moment && !second.Follows(first) && expectations.WasAnyLost([first]))
+            versions.Exists(first => first.Moment < second.Moment && !second.Follows(first) && expectations.IsLossExcused(key, [first]))
         );
 
     private void Report(string text) => cluster.Violations.Add(FailureKind.Outcome, nameof(CountersAddUp), text);

@@ -21,7 +21,7 @@ internal sealed class PoppedOnce(IClusterUnderTest cluster, CommandHistory comma
         }
 
         var removals = expectations.RemovalsOf(item);
-        var isSingle = item.Versions.Count < 2 && !expectations.MayBeTwice(item) && !expectations.WasAnyLost(removals);
+        var isSingle = item.Versions.Count < 2 && !expectations.MayBeTwice(item) && !expectations.IsLossExcused(pop.Key, removals);
         var other = expectations.WhyGone(item, pop)
             ?? commands.CommandsOf(pop.Key).FirstOrDefault(other => isSingle && other != pop && other.Took(item));
         if (other is not null)

@@ -8,7 +8,7 @@ namespace Toystore.Simulation.Oracles;
 /// Records that have rotted while nobody reads them: once everything works again, those who own them find out, and have them given back by
 /// the others within a bound of time. Looks before anybody reads again, in runs in which a record was garbled.
 /// </summary>
-internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOracle
+internal sealed class Scrubbed(IClusterUnderTest cluster, History history, BankBalances bank) : IOracle
 {
     /// <summary>
     /// How long it may take, from when everything works: a pause of the scrubber (<see cref="Topologies.ScrubPause"/>), and some attempts.
@@ -20,7 +20,7 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
     public async Task MendedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
-        while (Rotten() is { } rotten)
+        while ((Rotten() ?? RottenInBank()) is { } rotten)
         {
             if (cluster.Loop.Now >= until)
             {
@@ -37,6 +37,22 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
 
             await cluster.Loop.PassAsync(Pause);
         }
+    }
+
+    // The history does not list the bank's keys, elements and receipts, so this looks at the whole disks.
+    private string? RottenInBank()
+    {
+        if (bank.Plan is null)
+        {
+            return null;
+        }
+
+        var rotten =
+            from node in Enumerable.Range(0, cluster.Nodes)
+            from record in cluster.RecordsOf(node)
+            where !HeldRecord.Of(record.Key.Key, record.Bytes).IsReadable
+            select string.Create(CultureInfo.InvariantCulture, $"The record of {record.Key.Key} at n{node + 1:x}");
+        return rotten.FirstOrDefault();
     }
 
     // Only where N - W + 1 others can be asked.

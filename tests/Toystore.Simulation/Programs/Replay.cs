@@ -12,12 +12,29 @@ internal static class Replay
     /// </summary>
     /// <param name="seed">The seed.</param>
     /// <param name="faults">Numbers of the faults to keep, which may be none; null for all that the seed draws.</param>
-    public static string? Failure(ulong seed, IReadOnlyList<int>? faults = null)
+    /// <param name="reaches">Texts that lines of the trace must contain, in this order. They show that the seed still tests what it
+    /// was kept for.</param>
+    public static string? Failure(ulong seed, IReadOnlyList<int>? faults = null, IReadOnlyList<string>? reaches = null)
     {
-        var result = SimulationRun.Run(seed, new RunOptions { Faults = faults is null ? null : Choose(SimulationRun.Run, seed, faults) });
-        return result.Kind == FailureKind.None
-            ? null
-            : $"{result.Kind}, found by {result.Oracle}: {result.Message}\n{string.Join('\n', result.LastEvents)}";
+        var awaited = new Queue<string>(reaches ?? []);
+        var chosen = faults is null ? null : Choose(SimulationRun.Run, seed, faults);
+        var result = SimulationRun.Run(seed, new RunOptions { Faults = chosen, Listener = Hear });
+        if (result.Kind != FailureKind.None)
+        {
+            return $"{result.Kind}, found by {result.Oracle}: {result.Message}\n{string.Join('\n', result.LastEvents)}";
+        }
+
+        return awaited.TryPeek(out var missed)
+            ? $"Seed {seed} no longer reaches \"{missed}\". Find one that does, or script the test."
+            : null;
+
+        void Hear(string line)
+        {
+            if (awaited.TryPeek(out var next) && line.Contains(next, StringComparison.Ordinal))
+            {
+                awaited.Dequeue();
+            }
+        }
     }
 
     /// <summary>

@@ -6,6 +6,9 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>What the clients of collections do in a run. They work as long as the other clients.</summary>
 internal sealed record CollectionPlan
 {
+    /// <summary>A cache size that holds all collections of a run, in bytes.</summary>
+    public const long AmpleCacheBytes = 64 << 20;
+
     /// <summary>The list that items are moved from.</summary>
     public static readonly Key MovedFrom = (Key)"{a}queue";
 

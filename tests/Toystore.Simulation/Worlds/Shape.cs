@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Healing;
 using Toystore.Simulation.Chances;
@@ -85,6 +86,9 @@ internal sealed record Shape
     /// <summary>From this seed on clients move amounts between slots.</summary>
     public const ulong FirstBanking = 25_000_000;
 
+    /// <summary>From this seed on one of the bank's disks is rolled back, corrupted, or lost during a move.</summary>
+    public const ulong FirstDamagedBank = 26_000_000;
+
     /// <summary>From this seed on watchers keep copies of the store.</summary>
     public const ulong FirstWatching = 27_000_000;
 
@@ -97,13 +101,20 @@ internal sealed record Shape
     /// <summary>The first seed of each million in which missed writes wait before they become hints, and deletes join batches.</summary>
     public const ulong FirstWaiting = 750_000;
 
-    /// <inheritdoc cref="Node.NodeSeams.PromptHintsMax"/>
-    public int PromptHintsMax { get; init; } = int.MaxValue;
+    /// <inheritdoc cref="NodeSeams.PromptHintsMax"/>
+    public int PromptHintsMax { get; init; } = NodeSeams.DefaultPromptHintsMax;
+
+    /// <summary>A node's memory for collections, in bytes. With 0, each round loads its collections again.</summary>
+    public long CollectionCacheBytes => Collections?.CacheBytes ?? (BatchesSingleWrites ? CollectionPlan.AmpleCacheBytes : 0);
+
+    /// <summary>True if no switch forces the nodes onto a path that they seldom take for users.</summary>
+    public bool RunsAsShipped =>
+        BatchesSingleWrites && PromptHintsMax == NodeSeams.DefaultPromptHintsMax && CollectionCacheBytes == CollectionPlan.AmpleCacheBytes;
 
     /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
     public BackupPlan? Backups { get; init; }
 
-    /// <inheritdoc cref="Node.ToystoreOptions.StaleReads"/>
+    /// <inheritdoc cref="ToystoreOptions.StaleReads"/>
     public bool AllowsStaleReads { get; init; }
 
     /// <summary>What clients do to shopping carts; null if there are none.</summary>
@@ -276,7 +287,7 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
             BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
-            PromptHintsMax = seed % 1_000_000 >= FirstWaiting ? (int)(seed % 3) : int.MaxValue,
+            PromptHintsMax = seed % 1_000_000 >= FirstWaiting ? (int)(seed % 3) : NodeSeams.DefaultPromptHintsMax,
         };
         if (shape.BatchesSingleWrites)
         {

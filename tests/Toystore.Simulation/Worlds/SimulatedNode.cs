@@ -79,6 +79,14 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     /// </summary>
     public bool HasMissedRollBack => _mustNotice && Engine is { Introductions.HasFoundOlderDisk: false };
 
+    /// <summary>True if the disk was rolled back by so little that some member could not tell.</summary>
+    public bool HadUndetectableRollBack { get; private set; }
+
+    /// <summary>The tide on the disk (see <see cref="DiskLife"/>).</summary>
+    public ulong Tide => DiskLife.TideOf(disk.Visible(DiskLife.Place));
+
+    private string WhileMoving => world.Ring.Topology.MovingCount > 0 ? " while slots move" : "";
+
     /// <summary>
     /// Starts a process, unless one runs or a fault still keeps the machine down. Ends when it takes requests, or has died before.
     /// </summary>
@@ -134,7 +142,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             FillNonce = chance.Fork("nonces").NextBytes,
                             Healing = world.Shape.Healing,
                             Moves = world.Shape.Moves,
-                            CollectionCacheBytes = world.Shape.Collections?.CacheBytes ?? 0,
+                            CollectionCacheBytes = world.Shape.CollectionCacheBytes,
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                             PromptHintsMax = world.Shape.PromptHintsMax,
@@ -235,7 +243,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     /// <summary>The disk is replaced by an empty one. Kill the process first.</summary>
     public void Wipe()
     {
-        world.Trace.Note(Id.ToString(), "its disk is wiped");
+        world.Trace.Note(Id.ToString(), $"its disk is wiped{WhileMoving}");
         HasLostDisk = true;
         disk.Wipe();
     }
@@ -243,12 +251,18 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     /// <summary>The disk is as it was. Kill the process first.</summary>
     public void RollBack(DiskSnapshot snapshot)
     {
-        world.Trace.Note(Id.ToString(), "its disk is rolled back");
+        world.Trace.Note(Id.ToString(), $"its disk is rolled back{WhileMoving}");
         HasLostDisk = true;
         disk.RollBackTo(snapshot);
-        var tide = DiskLife.TideOf(disk.Visible(DiskLife.Place));
-        _mustNotice = world.Nodes.Exists(other => other != this && MetMembers.TideOf(Id, other.Disk.Visible(MetMembers.Place)) > tide);
+        _mustNotice = world.Nodes.Exists(other => other != this && TideKnownTo(other) > Tide);
+        HadUndetectableRollBack |= !AllRememberMoreThan(Tide);
     }
+
+    /// <summary>True if every other member could tell this node that a disk with this tide is an older copy.</summary>
+    public bool AllRememberMoreThan(ulong tide) =>
+        world.Nodes.TrueForAll(other => other == this || world.Ring.Member(other.Id) is null || TideKnownTo(other) > tide);
+
+    private ulong TideKnownTo(SimulatedNode other) => MetMembers.TideOf(Id, other.Disk.Visible(MetMembers.Place));
 
     private async Task StopAsync(Life life, NodeLifetime running)
     {

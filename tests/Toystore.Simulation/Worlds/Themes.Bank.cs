@@ -38,11 +38,15 @@ internal static partial class Themes
     /// <summary>
     /// The shape that a seed drew, as one with a bank. At most one disk is lost, and only where another owner has what it had, so that
     /// every promise holds without exception. In every twenty-fifth seed slots move, and in every third backups are made. Seeds
-    /// that end in 9 mix in plain writes.
+    /// that end in 9 mix in plain writes. From <see cref="Shape.FirstDamagedBank"/> on, every seed damages a disk instead.
     /// </summary>
     public static Shape Bank(Shape shape, Chance chance, ulong seed)
     {
-        var some = seed % 25 == 0 ? Moving(shape, chance) : Contested(Roomy(shape, chance), chance);
+        var isDamaged = seed >= Shape.FirstDamagedBank;
+        var some =
+            isDamaged ? WithDamagedDisk(shape, chance, seed)
+            : seed % 25 == 0 ? Moving(shape, chance)
+            : Contested(Roomy(shape, chance), chance);
         var (clients, accounts) = (chance.Next(2, 7), chance.Next(2, 6));
         var duration = some.IsElastic ? some.Duration : chance.Between(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(12));
 
@@ -90,7 +94,33 @@ internal static partial class Themes
                 ],
             },
         };
-        return seed % 10 == 9 ? WithNotes(bank, chance) : bank;
+        return seed % 10 == 9 && !isDamaged ? WithNotes(bank, chance) : bank;
+    }
+
+    // The seeds take turns, so that any ten in a row have every kind of damage. The wipe happens while slots move. With
+    // fsync, a power cut is not a second lost disk.
+    private static Shape WithDamagedDisk(Shape shape, Chance chance, ulong seed)
+    {
+        var damage = (seed % 10) switch
+        {
+            0 => FaultKind.Wipe,
+            1 or 4 or 5 => FaultKind.RollBack,
+            3 or 7 => FaultKind.RollBackToCleanStop,
+            _ => FaultKind.BitFlip,
+        };
+        var some = damage == FaultKind.Wipe ? LostDisks(shape, chance) : Deciders(Roomy(shape, chance), chance);
+        var others = some.FaultKinds.Intersect(HarmlessToDisks).Append(FaultKind.Partition).ToList();
+        return some with
+        {
+            R = (some.N / 2) + 1,
+            W = (some.N / 2) + 1,
+            Durability = WriteDurability.Fsync,
+            LosesDisk = damage != FaultKind.BitFlip,
+            LossFrom = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1.5)),
+            FaultKinds = [.. others, .. Enumerable.Repeat(damage, others.Count)],
+            FaultPause = chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(400)),
+            Healing = some.Healing with { BetweenTides = TimeSpan.FromMilliseconds(300) },
+        };
     }
 
     // Single links stay cut for seconds. The leader keeps its majority but misses plain writes, and the owner that it cannot reach is left

@@ -54,7 +54,7 @@ internal static partial class Themes
                 Clients = clients,
                 Pause = duration * clients / chance.Next(200, 500),
                 Timeout = patience,
-                CacheBytes = chance.Pick([1L, 2000, 64 << 20, 64 << 20]),
+                CacheBytes = chance.Pick([1L, 2000, CollectionPlan.AmpleCacheBytes, CollectionPlan.AmpleCacheBytes]),
                 HasSoundDisks = some.FaultKinds.All(kind =>
                     kind is < FaultKind.PowerLoss or FaultKind.Stop or FaultKind.KillSome or FaultKind.Bridge
                 ),

@@ -196,6 +196,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasMissedRollBack(int node) => Nodes[node].HasMissedRollBack;
 
+    public bool HadUndetectableRollBack => Nodes.Exists(static node => node.HadUndetectableRollBack);
+
     public DateTimeOffset WallClock(int node) => Nodes[node].Clock.GetUtcNow();
 
     public ReadOnlyMemory<byte> OnDisk(int node, StoreKey key, bool synced) =>

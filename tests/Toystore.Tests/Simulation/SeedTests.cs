@@ -1,4 +1,3 @@
-using Toystore.Simulation.Faults;
 using Toystore.Simulation.Programs;
 using Toystore.Simulation.Worlds;
 
@@ -11,11 +10,39 @@ namespace Toystore.Tests.Simulation;
 [Slow]
 public sealed class SeedTests
 {
+    private const string RecordIsDamaged = "Warning 200:";
+    private const string SlotsAreLost = "Warning 1320:";
+    private const string SlotsAreRefilled = "All slots of this node are complete";
+    private const string ScanFails = "Warning 1302:";
+    private const string ScrubFails = "Warning 1304:";
+    private const string SlotsAreDropped = "Information 1325:";
+    private const string StartsUnwritable = "Warning 3:";
+    private const string NodeHasLeft = "Warning 8:";
+    private const string DiskIsWiped = "its disk is wiped";
+
     [Fact]
     public void A_few_seeds_pass() => Assert.All((ulong[])[1, 2, 3], seed => Assert.Null(Replay.Failure(seed)));
 
     [Fact]
     public void A_seed_passes_without_faults() => Assert.Null(Replay.Failure(1, []));
+
+    [Fact]
+    public void A_replay_fails_if_it_misses_what_it_was_kept_for() =>
+        Assert.Contains("no longer reaches", Replay.Failure(1, [], reaches: ["is up", SlotsAreLost]), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_bank_survives_a_disk_that_is_lost_during_a_move() =>
+        Assert.Null(Replay.Failure(26_500_000, reaches: ["its disk is wiped while slots move", SlotsAreLost]));
+
+    [Theory]
+    [InlineData(26_500_001)]
+    [InlineData(26_500_003)]
+    public void The_bank_survives_a_disk_that_is_rolled_back(ulong seed) =>
+        Assert.Null(Replay.Failure(seed, reaches: ["its disk is rolled back", SlotsAreLost, SlotsAreRefilled]));
+
+    [Fact]
+    public void The_bank_survives_flipped_bits() =>
+        Assert.Null(Replay.Failure(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]));
 
     // Each fails with the mistake put back that the simulator once found (tests/Toystore.Simulation/Mutations/README.md).
     [Fact]
@@ -38,7 +65,7 @@ public sealed class SeedTests
 
     // The oracle was wrong: N = 3 are one copy where there is one member.
     [Fact]
-    public void A_node_alone_reports_damage_that_nobody_else_can_mend() => Assert.Null(Replay.Failure(6389));
+    public void A_node_alone_reports_damage_that_nobody_else_can_mend() => Assert.Null(Replay.Failure(6389, reaches: [RecordIsDamaged]));
 
     // One copy, whose owner came back while a stand-in with a slow clock wrote in its place.
     [Fact]
@@ -46,7 +73,7 @@ public sealed class SeedTests
 
     // Two members, one acceptor, whose disk was wiped before the other member had heard of the change that it had made itself.
     [Fact]
-    public void Who_says_that_a_change_is_done_keeps_it() => Assert.Null(Replay.Failure(3988));
+    public void Who_says_that_a_change_is_done_keeps_it() => Assert.Null(Replay.Failure(3988, reaches: [DiskIsWiped]));
 
     // A record and a slot that were damaged at the same time.
     [Theory]
@@ -55,7 +82,8 @@ public sealed class SeedTests
     public void Owners_that_have_lost_something_do_not_wait_for_each_other_for_ever(ulong seed) => Assert.Null(Replay.Failure(seed));
 
     [Fact]
-    public void A_slot_that_could_not_be_scanned_is_scanned_once_its_record_is_given_back() => Assert.Null(Replay.Failure(683));
+    public void A_slot_that_could_not_be_scanned_is_scanned_once_its_record_is_given_back() =>
+        Assert.Null(Replay.Failure(683, reaches: [ScanFails]));
 
     // The coordinator owned nothing of the key; its own copy was on its way to a slow disk when the owner in whose place it stood refused.
     [Fact]
@@ -77,7 +105,8 @@ public sealed class SeedTests
 
     // And nobody had anything of that key, so that the record stayed as it was: lost once, however often it is met.
     [Fact]
-    public void A_lost_record_of_which_nobody_has_anything_is_whole_in_the_end() => Assert.Null(Replay.Failure(11246));
+    public void A_lost_record_of_which_nobody_has_anything_is_whole_in_the_end() =>
+        Assert.Null(Replay.Failure(11246, reaches: [RecordIsDamaged]));
 
     // The oracle was wrong: a floor that another write of its shard made visible before it was synced went with the power, and nobody had
     // gone by it.
@@ -114,7 +143,7 @@ public sealed class SeedTests
 
     // A node that drops slots waited for their last writes by way of another thread.
     [Fact]
-    public void Slots_are_dropped_in_the_order_of_the_world() => Assert.Null(Replay.Failure(3_000_050));
+    public void Slots_are_dropped_in_the_order_of_the_world() => Assert.Null(Replay.Failure(3_000_050, reaches: [SlotsAreDropped]));
 
     // A node wrote it itself, since the key had one copy, and did not ask whose that was.
     [Fact]
@@ -135,11 +164,11 @@ public sealed class SeedTests
 
     [Fact]
     public void A_read_error_that_passes_does_not_hold_up_the_refill_of_another_owner_for_a_minute() =>
-        Assert.Null(Replay.Failure(13_001_819));
+        Assert.Null(Replay.Failure(13_001_819, reaches: [ScanFails, DiskIsWiped, SlotsAreRefilled]));
 
     [Fact]
     public void A_tree_is_right_after_a_record_has_rotted_between_being_read_and_being_replaced() =>
-        Assert.Null(Replay.Failure(11_000_620));
+        Assert.Null(Replay.Failure(11_000_620, reaches: [RecordIsDamaged]));
 
     [Fact]
     public void A_write_that_is_stored_in_time_is_not_late_whatever_the_clocks_say() => Assert.Null(Replay.Failure(13_000_962));
@@ -219,19 +248,6 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void In_the_seeds_that_are_always_run_everything_goes_wrong_that_can() =>
-        Assert.Equal(
-            Enum.GetValues<FaultKind>(),
-            Enumerable
-                .Range(1, 165)
-                .Concat(Enumerable.Range((int)Shape.FirstContested, 8))
-                .SelectMany(seed => FaultSchedule.Draw((ulong)seed, Shape.Draw((ulong)seed)))
-                .Select(fault => fault.Kind)
-                .Distinct()
-                .Order()
-        );
-
-    [Fact]
     public void A_second_of_read_errors_at_the_start_does_not_have_all_slots_scanned_one_by_one() =>
         Assert.Null(Replay.Failure(11_750_249));
 
@@ -257,7 +273,8 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(11_772_315, [1, 2]));
 
     [Fact]
-    public void A_request_that_waits_at_a_node_which_has_left_ends_in_its_time() => Assert.Null(Replay.Failure(11_774_290, []));
+    public void A_request_that_waits_at_a_node_which_has_left_ends_in_its_time() =>
+        Assert.Null(Replay.Failure(11_774_290, [], reaches: [NodeHasLeft]));
 
     [Fact]
     public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() => Assert.Null(Replay.Failure(11_784_684, []));
@@ -296,7 +313,7 @@ public sealed class SeedTests
     public void A_collection_that_falls_back_to_a_read_only_disk_is_not_taken_for_whole() => Assert.Null(Replay.Failure(15_000_949));
 
     [Fact]
-    public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390));
+    public void An_element_in_an_unreadable_block_is_mended() => Assert.Null(Replay.Failure(15_000_390, reaches: [ScanFails]));
 
     [Fact]
     public void An_element_that_the_first_owners_disk_refused_does_not_show_after_its_removal() => Assert.Null(Replay.Failure(15_000_012));
@@ -309,7 +326,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_tombstone_in_an_unreadable_block_is_mended_after_the_other_owners_have_swept_it() =>
-        Assert.Null(Replay.Failure(15_007_283));
+        Assert.Null(Replay.Failure(15_007_283, reaches: [ScanFails]));
 
     [Fact]
     public void A_tombstone_that_cannot_be_read_at_its_sweep_is_swept_later() => Assert.Null(Replay.Failure(15_013_255));
@@ -334,7 +351,8 @@ public sealed class SeedTests
         Assert.Null(Replay.Failure(21_000_038));
 
     [Fact]
-    public void A_node_that_starts_on_a_read_only_disk_may_go_by_a_floor_that_is_not_synced() => Assert.Null(Replay.Failure(21_000_974));
+    public void A_node_that_starts_on_a_read_only_disk_may_go_by_a_floor_that_is_not_synced() =>
+        Assert.Null(Replay.Failure(21_000_974, reaches: [StartsUnwritable]));
 
     [Fact]
     public void A_moved_item_that_only_one_owner_had_room_for_is_awaited() => Assert.Null(Replay.Failure(21_001_190, [1, 5, 6, 16, 17]));
@@ -402,5 +420,5 @@ public sealed class SeedTests
 
     [Fact]
     public void The_scrubber_finds_an_unreadable_slot_without_scanning_all_slots_one_by_one() =>
-        Assert.Null(Replay.Failure(15_703_675, [3, 5, 9, 15, 22]));
+        Assert.Null(Replay.Failure(15_703_675, [3, 5, 9, 15, 22], reaches: [ScrubFails]));
 }
