@@ -107,6 +107,11 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
             return;
         }
 
+        if (fence > 0)
+        {
+            parts.Events.NoteFence(fence);
+        }
+
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
