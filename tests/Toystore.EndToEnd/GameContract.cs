@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.ServerSentEvents;
@@ -6,10 +7,13 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// The behaviour of samples/Game on a cluster that begins empty. Like a player, it repeats requests that the cluster fails.
+/// The behaviour of samples/Game on a cluster that begins empty. Requests may fail just after a start or a fault, and are repeated.
 /// </summary>
 internal sealed class GameContract(HttpClient game)
 {
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(15);
+
+    private readonly Stopwatch _sinceFault = new();
     private int _visits;
     private int _unknown; // each of these outcomes may have been applied, and then repeated
 
@@ -29,10 +33,12 @@ internal sealed class GameContract(HttpClient game)
         await PostAsync("/scores/ann/700");
 
         await fault();
+        _sinceFault.Restart();
 
         Assert.Equal("""{"items":["eggs","milk"]}""", await PostAsync("/carts/ann/milk"));
         await UntilAsync(carts, "cart:ann eggs milk");
-        await VisitAsync();
+        Assert.Equal("Healthy", await SendAsync(HttpMethod.Get, "/health"));
+        await CountVisitAsync();
         await PostAsync("/scores/bob/5");
         Assert.Matches("""^\[{"member":"ann","score":\d+00},{"member":"bob","score":\d+}]$""", await SendAsync(HttpMethod.Get, "/scores"));
         var prizes = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => PostAsync("/prize")));
@@ -59,8 +65,12 @@ internal sealed class GameContract(HttpClient game)
             },
             Cancel
         );
-        Assert.InRange(int.Parse(await PostAsync("/visits"), CultureInfo.InvariantCulture), ++_visits, _visits + _unknown);
+        _sinceFault.Restart();
+        await CountVisitAsync();
     }
+
+    private async Task CountVisitAsync() =>
+        Assert.InRange(int.Parse(await PostAsync("/visits"), CultureInfo.InvariantCulture), ++_visits, _visits + _unknown);
 
     private static async Task UntilAsync(IAsyncEnumerator<SseItem<string>> events, string data)
     {
@@ -79,11 +89,12 @@ internal sealed class GameContract(HttpClient game)
             $"{path} succeeds",
             async () =>
             {
+                int[] allowed = _sinceFault.Elapsed < RecoveryTime ? [200, 503, 504] : [200];
                 using var request = new HttpRequestMessage(method, path);
                 using var answer = await game.SendAsync(request, Cancel);
                 text = await answer.Content.ReadAsStringAsync(Cancel);
                 TestContext.Current.TestOutputHelper?.WriteLine($"{path}: {answer.StatusCode} {text}");
-                Assert.Contains((int)answer.StatusCode, (int[])[200, 503, 504]);
+                Assert.Contains((int)answer.StatusCode, allowed);
                 Interlocked.Add(ref _unknown, answer.StatusCode == HttpStatusCode.GatewayTimeout ? 1 : 0);
                 return answer.IsSuccessStatusCode;
             },
