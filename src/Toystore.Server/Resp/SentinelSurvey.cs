@@ -130,11 +130,22 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     {
         if (member.Node is null or { CannotWrite: true, Sentinel: null })
         {
-            return _findings?.Sentinels.Find(known => known.Id == member.Id) is { } last ? last with { IsSuspect = true } : null;
+            return (_findings?.Sentinels.Find(known => known.Id == member.Id) ?? AssumedSentinelOf(member)) is { } last
+                ? last with
+                {
+                    IsSuspect = true,
+                }
+                : null;
         }
 
         return Endpoint.TryParse(member.Node.Sentinel, out var at) ? new RedisNode(member.Id, at.Host, at.Port) : null;
     }
+
+    // A Sentinel is often first asked when a member has already failed. Clients that require a number of Sentinels must still count it.
+    private RedisNode? AssumedSentinelOf(MemberStatus member) =>
+        Endpoint.TryParse(member.Redis, out var redis) && redis.Port + node?.SentinelPortOffset is > 0 and <= ushort.MaxValue and int port
+            ? new RedisNode(member.Id, redis.Host, port)
+            : null;
 
     private sealed record Findings(
         bool HasQuorum,

@@ -111,6 +111,15 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_Sentinel_counts_a_member_that_failed_before_it_was_first_asked()
+    {
+        await _nodes[2].DisposeAsync();
+        await using var sentinel = Sentinel(0).Connect();
+        Assert.Contains("num-other-sentinels 2", await sentinel.AskAsync("SENTINEL MASTERS"), StringComparison.Ordinal);
+        Assert.Contains("port 6103", await sentinel.AskAsync("SENTINEL SENTINELS mymaster"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_in_another_mode_is_reported_and_gets_no_Sentinel_clients()
     {
         Assert.Null((await _nodes[0].StatusAsync(Cancel)).Warnings);
