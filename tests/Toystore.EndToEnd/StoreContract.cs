@@ -177,7 +177,7 @@ internal static class StoreContract
                 }
             )
         );
-        Assert.Empty(problems.OfType<string>());
+        Assert.True(problems.All(static problem => problem is null), string.Join('\n', problems.OfType<string>()));
     }
 
     private static WriteOutcome.Done Done(WriteOutcome outcome) => Expect.Done(outcome);
