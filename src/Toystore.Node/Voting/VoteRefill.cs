@@ -30,6 +30,7 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake = new();
+    private readonly Dictionary<Slot, SeenVote> _seenOpen = []; // only the loop touches it
     private Task _loop = Task.CompletedTask;
 
     private Deadline Soon => Deadline.After(parts.Coordination.Limits.Timeout, parts.Time);
@@ -134,12 +135,16 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         var again = new SlotSet();
         foreach (var (slot, vote) in votes)
         {
-            if (vote.Open is null)
+            // A busy slot always has an open vote. A later proposal of the same ballot proves that the earlier ones are stored (rule 3).
+            var now = new SeenVote(missing.Losses, vote.Ballot, vote.Number);
+            var hasMovedOn = _seenOpen.Remove(slot, out var before) && now.Follows(before);
+            if (vote.Open is null || hasMovedOn)
             {
                 again.Add(slot);
             }
             else
             {
+                _seenOpen[slot] = now;
                 idle.Remove(slot);
             }
         }
@@ -223,5 +228,10 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         }
 
         return areAll || (!isLost && counted >= needed) ? latest : null;
+    }
+
+    private readonly record struct SeenVote(int Losses, SlotBallot Ballot, ulong Number)
+    {
+        public bool Follows(SeenVote earlier) => Losses == earlier.Losses && Ballot == earlier.Ballot && Number > earlier.Number;
     }
 }

@@ -82,6 +82,25 @@ public sealed class VoteRefillTests
             static Passage OnlyVotes(PeerRequest request) => request is PeerRequest.Votes ? Passage.Deliver : Passage.Refuse;
         });
 
+    [Fact]
+    public void A_busy_slot_is_refilled_although_another_owner_stays_down() => TestCluster.Run(FiveOwners, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "incr {t}");
+            await cluster.PassAsync(1000);
+            cluster.Crash(owners[3]);
+            cluster.Crash(owners[4]);
+            var start = cluster.StartWithAsync(owners[4], disk: null);
+            for (var count = 2; count < 1000; count++)
+            {
+                Assert.Equal($"{count}", await cluster.AskAsync(owners[0], "incr {t}"));
+                await cluster.PassAsync(20);
+            }
+
+            await start;
+            Assert.True(cluster.Nodes[owners[4]].Engine.Known.Knows(Slot.Of("{t}")));
+        });
+
     [Theory]
     [InlineData(5, 3, 3)]
     [InlineData(3, 1, 3)]
