@@ -77,7 +77,7 @@ internal sealed partial class KnownSlots
                 _unknown.IntersectWith(left);
                 _missing = HasBallots ? _missing : _missing.Within(_unknown);
                 Publish();
-                if (had > 0 && _unknown.Count == 0)
+                if (had > 0 && _view is null)
                 {
                     Log.AllKnown(_logger);
                 }

@@ -66,7 +66,13 @@ internal sealed partial class KnownSlots
 
             _unknown.UnionWith(refillAgain);
             _missing = advance(_missing, slots);
+            var hadUnreadable = _view is not null;
             Publish();
+            if (hadUnreadable && _view is null)
+            {
+                Log.AllKnown(_logger);
+            }
+
             return true;
         }
     }
