@@ -207,7 +207,7 @@ internal static class VotingMutations
                 new Edit(
                     Parts,
                     "var (needed, usual) =",
-                    "if (IsPlanted) { return OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, (cluster.Ring.Owners(slot).Length / 2) + 1); } var (needed, usual) ="
+                    "if (IsPlanted) { var old = cluster.Ring.Owners(slot).Length; return new OwnersNeeded(Toystore.Core.Quorum.OwnerSet.First(old), (old / 2) + 1, Toystore.Core.Quorum.OwnerSet.First(cluster.Ring.AllOwners(slot).Length), 1); } var (needed, usual) ="
                 )
             ),
             new(
