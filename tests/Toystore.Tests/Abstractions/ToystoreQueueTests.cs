@@ -15,7 +15,7 @@ public sealed class ToystoreQueueTests
         TestCluster.Run(async cluster =>
         {
             var store = new InMemoryToystore(cluster.Time);
-            var failing = new Failing(store) { Failure = runsDespiteFailure ? Lost : Refused };
+            var failing = new Failing(store, cluster.Time) { Failure = runsDespiteFailure ? Lost : Refused };
             var worker = failing.GetQueue<int>("jobs").DequeueAsync().AsTask();
             await cluster.PassAsync(5_000);
             await store.GetQueue<int>("jobs").EnqueueAsync(7);
@@ -28,7 +28,7 @@ public sealed class ToystoreQueueTests
     public void A_lasting_outage_is_an_error_and_not_an_empty_queue() =>
         TestCluster.Run(async cluster =>
         {
-            var queue = new Failing(new InMemoryToystore(cluster.Time)) { Failure = Lost }.GetQueue<int>("jobs");
+            var queue = new Failing(new InMemoryToystore(cluster.Time), cluster.Time) { Failure = Lost }.GetQueue<int>("jobs");
             foreach (var wait in new[] { TimeSpan.FromSeconds(3), Timeout.InfiniteTimeSpan })
             {
                 var problem = await Assert.ThrowsAsync<ToystoreException>(() =>
@@ -69,7 +69,11 @@ public sealed class ToystoreQueueTests
     public void A_worker_gets_items_from_a_node_that_refuses_BLMOVE() =>
         TestCluster.Run(async cluster =>
         {
-            var store = new Failing(new InMemoryToystore(cluster.Time)) { Only = "BLMOVE", Failure = new CommandOutcome.Invalid("No.") };
+            var store = new Failing(new InMemoryToystore(cluster.Time), cluster.Time)
+            {
+                Only = "BLMOVE",
+                Failure = new CommandOutcome.Invalid("No."),
+            };
             var worker = store.GetQueue<int>("jobs").DequeueAsync().AsTask();
             await cluster.PassAsync(2_500);
             await store.GetQueue<int>("jobs").EnqueueAsync(7);
@@ -82,7 +86,7 @@ public sealed class ToystoreQueueTests
         {
             var store = new InMemoryToystore(cluster.Time);
             await store.GetQueue<string>("jobs").EnqueueAsync("seven");
-            var queue = new Failing(store) { Only = "RPUSH", Failure = Refused }.GetQueue<int>("jobs");
+            var queue = new Failing(store, cluster.Time) { Only = "RPUSH", Failure = Refused }.GetQueue<int>("jobs");
             var problem = await Assert.ThrowsAsync<ToystoreException>(() =>
                 queue.DequeueAsync(cancellationToken: CancellationToken.None).AsTask()
             );
@@ -90,7 +94,7 @@ public sealed class ToystoreQueueTests
             Assert.Equal("seven"u8, problem.UnreadableBytes.Span);
         });
 
-    private sealed class Failing(IToystore store) : DelegatingToystore(store)
+    private sealed class Failing(IToystore store, TimeProvider time) : DelegatingToystore(store)
     {
         public string? Only { get; init; }
 
@@ -101,10 +105,25 @@ public sealed class ToystoreQueueTests
             var failure = Only is null || Only == command.Name ? Failure : null;
             if (failure is CommandOutcome.Unknown)
             {
-                await base.ExecuteAsync(command, cancellationToken);
+                await RunAsync(command, cancellationToken);
             }
 
-            return failure ?? await base.ExecuteAsync(command, cancellationToken);
+            return failure ?? await RunAsync(command, cancellationToken);
+        }
+
+        // The store wakes a blocked command on the thread pool, which the virtual clock forbids. So the wait happens here.
+        private async ValueTask<CommandOutcome> RunAsync(KeyCommand command, CancellationToken cancellationToken)
+        {
+            if (
+                command.Name is "BLMOVE" or "BLPOP"
+                && await base.ExecuteAsync(KeyCommand.Of("LLEN", command.Key), cancellationToken) is CommandOutcome.Number { Value: 0 }
+            )
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), time, cancellationToken);
+                return new CommandOutcome.Nothing();
+            }
+
+            return await base.ExecuteAsync(command, cancellationToken);
         }
     }
 }
