@@ -42,6 +42,15 @@ internal sealed record LeaderParts(
     /// <summary>The action that publishes a message of a script.</summary>
     public required Action<Change.Message> Publish { get; init; }
 
+    /// <summary>The lister of the cluster's keys, for jobs that call <c>KEYS</c> or <c>SCAN</c>.</summary>
+    public KeyLister Lister { get; init; } = null!;
+
+    /// <summary>The function that answers a script's command about the server, such as <c>INFO</c>, for the job's user.</summary>
+    public Func<string?, WordList, ValueTask<Reply>> AskServerAsync { get; init; } = null!;
+
+    /// <summary>The function that logs a user's command from a script. Returns false if the command must be refused.</summary>
+    public Func<string?, string, ValueTask<bool>> AuditAsync { get; init; } = null!;
+
     /// <summary>
     /// The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.
     /// </summary>
