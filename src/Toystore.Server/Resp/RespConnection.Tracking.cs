@@ -13,15 +13,21 @@ internal sealed partial class RespConnection
     // before it, and NOLOOP could not tell the client's own writes from those of others.
     private bool NeedsOwnRound(Command command) => session.Tracking is not null && (HasNoLoop || !command.Writes);
 
-    private ValueTask TrackAsync(Command? command, RespRequest request)
+    private ValueTask TrackAsync(Command? command, RespRequest request, bool isPostponed)
     {
         request.Tracked = command is null ? null : TrackedRequest.Of(connections.Tracker, session, commands, command, request);
         session.Tracking?.NoteTaken(command, request);
-        return request.Tracked is { } tracked ? connections.Tracker.PrepareAsync(tracked) : default;
+        request.Tracked?.IsPostponed = isPostponed;
+        return request.Tracked is { IsPostponed: false } tracked ? connections.Tracker.PrepareAsync(tracked) : default;
     }
 
     private async ValueTask<Reply> RunTrackedAsync(Command command, RespRequest request, TrackedRequest tracked)
     {
+        if (tracked.IsPostponed)
+        {
+            await connections.Tracker.PrepareAsync(tracked);
+        }
+
         connections.Tracker.NoteBegun(tracked);
         try
         {

@@ -198,7 +198,7 @@ internal sealed partial class RespConnection(
             transaction?.Claim(_claims);
         }
 
-        await TrackAsync(command, request);
+        await TrackAsync(command, request, isPostponed: waits);
         var mayBegin = !IsPaused(command) || await WaitAsync(command!);
         if (mayBegin && !waits && BytesToWrite(command, request) is var bytes && !ValueRoom.IsSmall(bytes))
         {
