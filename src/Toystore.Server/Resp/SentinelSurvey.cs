@@ -106,6 +106,13 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     {
         await Task.Yield(); // leaves the lock
         var status = await cluster.StatusAsync();
+
+        // A member's first report runs code that is not compiled yet, and may be too late on a busy machine.
+        if (_findings is null && status.Members.Count(static member => member.Reachable) < status.W)
+        {
+            status = await cluster.StatusAsync();
+        }
+
         var members = status.Members;
         var mode = MemberSettings.OfOldest(members, ModeSetting);
         var answers = members.Count(static member => member.Reachable);

@@ -27,7 +27,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         var dev = await StartAsync();
 
         // The worst order: each client asks the node that fails first.
-        var master = (await MasterAsync(asked: 1))!.Value;
+        var master = await AgreedMasterAsync();
         var nodes = Enumerable.Range(1, 5).OrderBy(node => node != master).ToList();
         var ports = nodes.ConvertAll(node => $"{6100 + Offset + node}");
         var programs = StartPrograms();
@@ -76,7 +76,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         ];
         var joined = Keep(RunningProcess.Toystore(join));
         await Patience.UntilAsync("the node has joined", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
-        Assert.NotNull(await MasterAsync(asked: 6));
+        await Patience.UntilAsync("its Sentinel names a master", async () => await MasterAsync(asked: 6) is not null, Cancel);
         Assert.DoesNotContain("must be the same", await StatusAsync(), StringComparison.Ordinal);
 
         await joined.KillAsync();
@@ -123,6 +123,22 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         string.Join(',', nodes.Select(node => $"127.0.0.1:{ports + Offset + node}"));
 
     private async Task<string> StatusAsync() => (await ToystoreAsync("status", "--node", Addresses([6], 8100))).Output;
+
+    // Nodes that have just started may not have heard from each other yet.
+    private async Task<int> AgreedMasterAsync()
+    {
+        int?[] named = [];
+        await Patience.UntilAsync(
+            "all Sentinels name the same master",
+            async () =>
+            {
+                named = await Task.WhenAll(Enumerable.Range(1, 5).Select(MasterAsync));
+                return named.All(master => master is not null && master == named[0]);
+            },
+            Cancel
+        );
+        return named[0]!.Value;
+    }
 
     private async Task<int?> MasterAsync(int asked)
     {
