@@ -98,7 +98,7 @@ public sealed partial class ShellScriptTests : RealProcessTests
             .SelectMany(range => Enumerable.Range(Number(range.Groups[1]), Number(range.Groups[2])))
             .ToList();
         Assert.Distinct(seeds);
-        Assert.Empty(Enumerable.Range(1, 50).Except(seeds));
+        Assert.Empty(Enumerable.Range(1, 18).Concat(Enumerable.Range(500_001, 32)).Except(seeds)); // the first two themes, without a gap
     }
 
     [Fact]
