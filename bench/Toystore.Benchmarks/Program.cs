@@ -3,10 +3,13 @@ using Toystore.Benchmarks;
 using Toystore.Benchmarks.Elastic;
 using Toystore.Benchmarks.Membership;
 using Toystore.Benchmarks.Pictures;
+using Toystore.Benchmarks.Programs;
 
 // bench/README.md says what each of these measures and how to read it.
 switch (args)
 {
+    case ["programs", .. var rest]:
+        return await ProgramRates.RunAsync(Console.Out, rest);
     case ["synced-writes", ..]:
         SyncedWritesComparison.Run(Console.Out);
         return 0;
@@ -75,7 +78,7 @@ switch (args)
         return 0;
     default:
         Console.Error.WriteLine(
-            "dotnet run -c Release --project bench/Toystore.Benchmarks -- micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
+            "dotnet run -c Release --project bench/Toystore.Benchmarks -- programs [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
         );
         return 2;
 }

@@ -18,8 +18,7 @@ internal static class RedisLatencies
         await using var cluster = new BenchCluster(3, FirstPort, "os");
         await cluster.StartAsync();
         await using var rivals = new RedisRivals(FirstPort - 10, "everysec", withGarnet: false);
-        await rivals.StartAsync(output);
-        await rivals.StartReplicasAsync(2);
+        await rivals.StartWithReplicasAsync(output, 2);
         await RedisLoads.FillAsync(cluster.RedisPortOf(1), Keys);
         await RedisLoads.FillAsync(rivals.Contenders[0].Port, Keys);
         using var own = new TimedLoad(cluster.RedisPortOf(1), Keys, waitsForReplica: false);

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
+using StackExchange.Redis;
 
 namespace Toystore.Benchmarks;
 
@@ -66,13 +67,26 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
     }
 
-    /// <summary>Starts replicas of Redis, which need some seconds until they follow it.</summary>
-    public async Task StartReplicasAsync(int count)
+    /// <summary>Starts Redis and its replicas, waits until they follow it, and returns them as one server.</summary>
+    /// <exception cref="TimeoutException">A replica does not follow.</exception>
+    public async Task<Contender> StartWithReplicasAsync(TextWriter output, int count)
     {
+        await StartAsync(output);
         for (var replica = 1; replica <= count; replica++)
         {
             await StartRedisAsync($"replica {replica}", port + 1 + replica, Redis, "--replicaof", "127.0.0.1", $"{port}");
         }
+
+        await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},asyncTimeout=60000");
+        await redis.GetDatabase().StringSetAsync("replicated", 1);
+        if ((int)await redis.GetDatabase().ExecuteAsync("WAIT", count, 30_000) < count)
+        {
+            throw new TimeoutException($"The replicas of the Redis at port {port} do not follow it.");
+        }
+
+        return new Contender($"Redis ({syncs}), {count} replicas", port, () =>
+            new TimeSpan(Contenders.Sum(static each => each.Processor().Ticks))
+        );
     }
 
     /// <inheritdoc/>

@@ -1,0 +1,89 @@
+using System.CommandLine;
+
+namespace Toystore.Benchmarks.Programs;
+
+/// <summary>
+/// The rates of real programs with their default settings: at three and five nodes with <c>fsync</c>, in turn with a Redis that has two
+/// replicas and <c>appendfsync always</c>. Needs <c>redis-server</c>, and Node.js for BullMQ.
+/// </summary>
+internal static class ProgramRates
+{
+    private const int FirstPort = 20_700;
+    private const int PortsOfCluster = 10;
+    private const int Callers = 10;
+    private const int CacheKeys = 2000;
+    private const int CacheCallsPerJob = 10;
+
+    public static Task<int> RunAsync(TextWriter output, string[] args)
+    {
+        var jobs = BenchOptions.Count("--jobs", 3000, $"The jobs of one run; the cache gets {CacheCallsPerJob} times as many calls.");
+        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, after one to warm up.");
+        var builds = BenchOptions.Builds();
+        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.") { jobs, rounds, builds };
+        command.SetAction(
+            async (parsed, _) =>
+                await CompareAsync(
+                    output,
+                    await LoadsAsync(output, parsed.GetValue(jobs)),
+                    parsed.GetValue(builds)!,
+                    parsed.GetValue(rounds)
+                )
+        );
+        return command.Parse(args).InvokeAsync();
+    }
+
+    // BullMQ's default prefix comes last, because it draws all slots to the hub, where the other programs would then run too.
+    private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs)
+    {
+        RedisLoad[] loads = [CacheLoad.Of(CacheCallsPerJob * jobs, CacheKeys), HangfireLoad.Of(jobs, Callers)];
+        if (await BullMqLoad.TryInstallAsync())
+        {
+            return [.. loads, BullMqLoad.Of("BullMQ, hash tag", jobs, Callers, "{bull}"), BullMqLoad.Of("BullMQ", jobs, Callers, "")];
+        }
+
+        await output.WriteLineAsync("BullMQ is left out: npm was not found. Install Node.js.");
+        return loads;
+    }
+
+    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, Build[] others, int rounds)
+    {
+        await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
+        var redis = await rivals.StartWithReplicasAsync(output, 2);
+        List<Contender> contenders = [redis];
+        List<BenchCluster> clusters = [];
+        try
+        {
+            foreach (var nodes in (int[])[3, 5])
+            {
+                foreach (var build in others.Append(new Build("Toystore", BenchCluster.Toystore)))
+                {
+                    var cluster = new BenchCluster(nodes, FirstPort + (PortsOfCluster * clusters.Count), "fsync")
+                    {
+                        Executable = build.Path,
+                        IsStandalone = true,
+                    };
+                    clusters.Add(cluster);
+                    await cluster.StartAsync();
+                    await cluster.RestAsync();
+                    contenders.Add(cluster.AsContender($"{build.Name}, {nodes} nodes"));
+                }
+            }
+
+            await RateTables.MeasureAsync(
+                output,
+                loads,
+                contenders,
+                [.. contenders.Skip(1).Select(own => (own, redis))],
+                rounds,
+                CacheKeys
+            );
+        }
+        finally
+        {
+            foreach (var cluster in clusters)
+            {
+                await cluster.DisposeAsync();
+            }
+        }
+    }
+}
