@@ -67,10 +67,7 @@ internal sealed class Browser : IAsyncDisposable
         public Visit(IPage page)
         {
             Page = page;
-
-            // Blazor rejects an event of an element that a render has just removed. A handler that fails shows as a dead page instead.
-            page.PageError += (_, error) =>
-                _complaints.AddRange(error.Contains("invoking 'DispatchEventAsync'", StringComparison.Ordinal) ? [] : [error]);
+            page.PageError += (_, error) => _complaints.Add($"{page.Url}: {error}");
             page.RequestFailed += (_, request) => _complaints.Add($"{request.Url}: {request.Failure}");
             page.Request += (_, request) => Foreign(request.Url);
         }
