@@ -11,6 +11,8 @@ namespace Toystore.Node;
 /// <summary>Answers requests that were sent together. What they store reaches the disk together, too.</summary>
 internal sealed partial class PeerService
 {
+    private const int ContainerAmongManyBytesMax = 4 << 10;
+
     private readonly Replica.Group?[] _spareGroups = new Replica.Group?[2]; // by durability
 
     private ValueTask<PeerReply> AnswerAsync(
@@ -84,6 +86,11 @@ internal sealed partial class PeerService
         }
 
         var answering = AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
+        if (many.Each[index] is PeerRequest.ReadContainer)
+        {
+            answering = DigestIfLargeAsync(answering);
+        }
+
         if (!answering.IsCompletedSuccessfully)
         {
             return FollowAsync(before, replies, index, answering);
@@ -91,6 +98,15 @@ internal sealed partial class PeerService
 
         replies[index] = answering.Result;
         return before;
+    }
+
+    // Bounds the size of the reply. The sender asks for a large container by itself.
+    private static async ValueTask<PeerReply> DigestIfLargeAsync(ValueTask<PeerReply> answering)
+    {
+        var reply = await answering;
+        return reply is PeerReply.Held { PayloadBound: > ContainerAmongManyBytesMax } large
+            ? new PeerReply.HeldDigest(large.Container.Digest, large.Unknowing)
+            : reply;
     }
 
     // Plain writes that another node has sent on for its clients are a batch here, as those of this node's clients are.

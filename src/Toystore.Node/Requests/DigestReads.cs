@@ -9,59 +9,56 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Strict reads of many small records that this node has in memory, where one or two owners are a quorum. With two, another owner is asked
-/// for the digests, all in one message. A read whose digest differs or is late has no result, and is left to <see cref="QuorumReader"/>.
-/// For one use, and not thread-safe.
+/// Strict reads of many small records, with one message to each owner, where one or two owners are a quorum. The record is this node's
+/// copy, or that of one owner if this node is none. The second owner is asked for its digest. A read whose digest differs or is late has no
+/// result, and is left to <see cref="QuorumReader"/>. For one use, and not thread-safe.
 /// </summary>
 internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot cluster)
 {
     private BatchCalls? _questions;
     private Deadline? _earliest; // of a read that leaves time for a second try
 
-    /// <summary>The number of digests that other owners are asked for.</summary>
+    /// <summary>The number of questions to other owners.</summary>
     public int Questions => _questions?.Count ?? 0;
 
     /// <summary>
     /// Begins a read, whose key must not change meanwhile. It has no result if the record, its slot or its owners do not suit, if the time
-    /// would not do for a second read, or if the request is traced.
+    /// would not do for a second read, or if the request is traced. <paramref name="mayReadDisk"/>: true to ask for the digests
+    /// even if this node's copy is not in memory (<see cref="DigestRead.NeedsOwnCopy"/>).
     /// </summary>
-    public DigestRead Begin(Key key, Slot slot, Deadline deadline)
+    public DigestRead Begin(Key key, Slot slot, Deadline deadline, bool mayReadDisk)
     {
         var needed = cluster.Ring.QuorumsOf(slot).Strict.Reads;
         var self = cluster.PositionToRead(slot);
+        var others = self < 0 ? needed : needed - 1;
+        var own = self < 0 ? null : parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
         if (
             needed > 2
-            || self < 0
             || Spans.Current is not null
             || !cluster.Ring.IsSettled(slot)
-            || (needed == 2 && !LeavesTime(deadline))
-            || parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key)) is not { } own
+            || (others > 0 && !LeavesTime(deadline))
             || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(cluster, slot))
         )
         {
             return default;
         }
 
-        if (needed == 1)
+        if (others == 0)
         {
-            return new DigestRead(own, null, 0);
+            return new DigestRead(own);
         }
 
-        var asked = cluster.RemovedOf(slot);
-        asked.Add(self);
-        if (!BatchCalls.TryPick(parts, _questions, cluster.Ring.Owners(slot), ref asked, out var other))
-        {
-            return default;
-        }
-
-        _questions ??= new BatchCalls(parts, cluster);
-        return new DigestRead(own, _questions, _questions.Add(other, slot, new PeerRequest.ReadDigest(key)));
+        var needsOwnCopy = self >= 0 && own is null;
+        var first = Questions;
+        return (!needsOwnCopy || (mayReadDisk && parts.Replica.Large.BytesOf(key) == 0)) && TryAsk(key, slot, self, others)
+            ? new DigestRead(own, _questions, first, others) { NeedsOwnCopy = needsOwnCopy }
+            : default;
     }
 
     /// <summary>
     /// Begins a read that asks nobody, because a proposal is going to carry its digest. It has no result if the record is not in memory.
     /// </summary>
-    public DigestRead BeginAlone(Key key, Slot slot) => new(parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key)), null, 0);
+    public DigestRead BeginAlone(Key key, Slot slot) => new(parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key)));
 
     /// <summary>Asks for the digests. Completes when they have arrived, or are late.</summary>
     public ValueTask AskAsync()
@@ -70,13 +67,67 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         return _questions?.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time)) ?? default;
     }
 
+    // Returns false if too few owners suit. `self`: this node's position among them; negative if it is none.
+    private bool TryAsk(Key key, Slot slot, int self, int others)
+    {
+        var asked = cluster.RemovedOf(slot);
+        if (self >= 0)
+        {
+            asked.Add(self);
+        }
+
+        for (var index = 0; index < others; index++)
+        {
+            var fetches = self < 0 && index == 0;
+            if (
+                !BatchCalls.TryPick(parts, _questions, cluster.Ring.Owners(slot), ref asked, out var other)
+                || (fetches && parts.Peers.Health(other).Version < FrameFormat.VersionOfManyContainers)
+            )
+            {
+                return false;
+            }
+
+            _questions ??= new BatchCalls(parts, cluster);
+            _questions.Add(other, slot, fetches ? new PeerRequest.ReadContainer(key) : new PeerRequest.ReadDigest(key));
+        }
+
+        return true;
+    }
+
     private bool LeavesTime(Deadline deadline) =>
         deadline.Timestamp >= (_earliest ??= Deadline.After(4 * parts.Hedging.PatienceOfBatch, parts.Time)).Timestamp;
 }
 
 /// <summary>A read of <see cref="DigestReads"/> that has begun.</summary>
-internal readonly struct DigestRead(Container? own, BatchCalls? questions, int number)
+/// <param name="own">This node's copy; null if it has none in memory.</param>
+/// <param name="questions">The questions to other owners; null if none is asked.</param>
+/// <param name="first">The number of the read's first question.</param>
+/// <param name="count">The number of its questions.</param>
+internal readonly struct DigestRead(Container? own, BatchCalls? questions = null, int first = 0, int count = 0)
 {
-    /// <summary>The record, once the digests have arrived; null unless a strict quorum is known to have it.</summary>
-    public Container? Record => questions is null || questions.Confirms(number, own!.Digest) ? own : null;
+    /// <summary>True if the caller has to read this node's copy, and pass it to <see cref="IfConfirmed"/>.</summary>
+    public bool NeedsOwnCopy { get; init; }
+
+    /// <summary>The record, once the answers have arrived; null unless a strict quorum is known to have it.</summary>
+    public Container? Record =>
+        own is not null ? IfConfirmed(own)
+        : questions?[first].Reply is PeerReply.Held { Unknowing: false } fetched && HaveDigestOf(fetched.Container, from: 1)
+            ? fetched.Container
+        : null;
+
+    /// <summary>Returns this node's copy if the owners that were asked have the same; otherwise null.</summary>
+    public Container? IfConfirmed(Container copy) => HaveDigestOf(copy, from: 0) ? copy : null;
+
+    private bool HaveDigestOf(Container record, int from)
+    {
+        for (var index = from; index < count; index++)
+        {
+            if (!questions!.Confirms(first + index, record.Digest))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 }

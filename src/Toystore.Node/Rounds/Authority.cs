@@ -25,6 +25,7 @@ namespace Toystore.Node.Rounds;
 /// <param name="claim">The result of the round's attempt to lead that slot.</param>
 internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim)
 {
+    private readonly long _snapshotsBegun = parts.Snapshots.Begun;
     private List<KeyDigest>? _digests; // null unless keys are read from this node's copies alone
     private bool _mustVote; // even without records
 
@@ -52,6 +53,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>True if the work may use keys of any slot.</summary>
     public virtual bool SpansSlots => false;
 
+    /// <summary>True if a job needs a slot that other work has.</summary>
+    public virtual bool HasMetBusySlots => false;
+
     /// <summary>The result of the round's attempt to lead <see cref="Home"/>.</summary>
     protected Claim Claim => claim;
 
@@ -66,8 +70,8 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     {
         if (work.IsAtHub)
         {
-            // Jobs borrow each slot when they first use it, so that their proposal has no other slots.
-            return new Borrowed(parts, cluster, work.Queues!, work.Slot, work is RecordWork ? work.Claim : default);
+            // Jobs enter each slot when they first use it, so that their proposal has no other slots.
+            return new Borrowed(parts, cluster, work, work is RecordWork ? work.Claim : default);
         }
 
         return work.Claim.Lead is { } lead ? new OwnBallot(parts, cluster, lead) : new Unvoted(parts, cluster, work.Slot, work.Claim);
@@ -116,8 +120,14 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Makes a slot part of the work, if that needs no waiting. Returns true if its keys may be read.</summary>
     public virtual bool TryEnter(Slot slot) => slot == home;
 
-    /// <summary>Gets the ballots that the work lacks for some slots, as far as it can.</summary>
-    public virtual ValueTask EnterAsync(IEnumerable<Slot> slots) => default;
+    /// <summary>
+    /// Gets the ballots that the work lacks for some slots, as far as it can. Returns true if it has lacked some, and has
+    /// won them all.
+    /// </summary>
+    public virtual ValueTask<bool> EnterAsync(IEnumerable<Slot> slots) => default;
+
+    /// <summary>Returns <see cref="SlotSnapshots.Begun"/> as of the moment when the work entered a slot.</summary>
+    public virtual long SnapshotsBefore(Slot slot) => _snapshotsBegun;
 
     /// <summary>Notes that a job for several slots uses these keys.</summary>
     public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
@@ -125,7 +135,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Lets the reads use this node's copies alone, if the proposal can check them. Call it at most once.</summary>
     public void SaveReadIfPossible()
     {
-        if (CanVote && claim.Lead is { } lead && parts.Leads.MaySaveRead(cluster, lead))
+        if (CanVote && (SpansSlots || (claim.Lead is { } lead && MaySaveReadUnder(lead))))
         {
             _digests = new(1);
         }
@@ -137,14 +147,14 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Begins to read a key of a slot that the work has entered.</summary>
     public DigestRead BeginRead(DigestReads reads, Key key, Deadline deadline)
     {
-        if (_digests is not null && reads.BeginAlone(key, home) is { Record: { } own } read)
+        if (_digests is not null && AllSlotsMaySaveRead() && reads.BeginAlone(key, SlotOf(key)) is { Record: { } own } read)
         {
             _digests.Add(new KeyDigest(key, own.Digest));
             NeedsOwners = true;
             return read;
         }
 
-        return reads.Begin(key, SlotOf(key), deadline);
+        return reads.Begin(key, SlotOf(key), deadline, mayReadDisk: SpansSlots);
     }
 
     /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>
@@ -181,8 +191,18 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Ends the authority, once the work is done with its keys.</summary>
     public virtual void Release() { }
 
-    /// <summary>Adds the work's ballots to a proposal. <paramref name="digests"/>: the saved reads of <see cref="Home"/>.</summary>
+    /// <summary>Adds the work's ballots to a proposal. <paramref name="digests"/>: the saved reads.</summary>
     protected abstract void AddBallots(Proposal proposal, KeyDigest[]? digests);
+
+    /// <summary>True unless a slot that the work has entered since it began rules out a saved read.</summary>
+    protected virtual bool AllSlotsMaySaveRead() => true;
+
+    /// <summary>
+    /// True if a slot allows a saved read. Ask once for each round. A backup's image has to be right even if the proposal is refused, so it
+    /// is never made from this node's copy alone.
+    /// </summary>
+    protected bool MaySaveReadUnder(SlotLead lead) =>
+        parts.Leads.MaySaveRead(cluster, lead) && (SnapshotsBefore(lead.Slot) == 0 || !parts.Snapshots.Has(lead.Slot));
 
     private async ValueTask<Ending> DraftAsync(WriteSet set)
     {

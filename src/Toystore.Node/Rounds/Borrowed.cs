@@ -12,10 +12,23 @@ namespace Toystore.Node.Rounds;
 /// The authority of the hub's work: the borrowed ballots of all slots that it has used (docs/protocols/atomic.md, rules 7 and 8). All its
 /// changes are voted on, as one proposal.
 /// </summary>
-internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQueues queues, Slot home, Claim claim)
-    : Authority(parts, cluster, home, claim)
+/// <remarks>
+/// The work starts with the slots that its jobs name. It takes others if they are free, and never waits for one. A batch that needs a busy
+/// slot goes back into the queues instead (<see cref="JobRequest.TryRestart"/>).
+/// </remarks>
+internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, RoundWork work, Claim claim)
+    : Authority(parts, cluster, work.Slot, claim)
 {
-    private readonly Dictionary<Slot, Claim> _claims = claim == default ? [] : new() { [home] = claim };
+    private readonly Dictionary<Slot, Claim> _claims = claim == default ? work.FailedLoans ?? [] : new() { [work.Slot] = claim };
+    private readonly List<SlotLead> _entered = claim.Lead is { } lead ? [lead] : [];
+    private Dictionary<Slot, long>? _snapshotsBefore; // null unless a snapshot has begun while the work ran
+    private HashSet<Slot>? _found; // the slots of the keys that jobs have missed
+    private HashSet<Slot>? _busy; // those of them that other work has
+    private int _checked; // the number of entered slots that were asked whether they allow a saved read
+    private bool _maySaveRead = true;
+
+    /// <inheritdoc/>
+    public override bool HasMetBusySlots => _busy is not null;
 
     /// <inheritdoc/>
     public override bool IsVoted => _claims.Count > 0;
@@ -26,10 +39,12 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQ
     /// <inheritdoc/>
     protected override bool IsAtomicWithoutVote => !Cluster.HasBallots;
 
+    private WorkQueues Queues => work.Queues!;
+
     /// <inheritdoc/>
     public override Admission Admit(JobRequest request)
     {
-        if (!queues.BelongsToHub(request.Slot, request.Role))
+        if (!Queues.BelongsToHub(request.Slot, request.Role))
         {
             return request.Role == LeaderRole.Hub ? new Admission.Redirected(Redirect.ToOwners) : Admission.Later;
         }
@@ -43,6 +58,12 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQ
     /// <inheritdoc/>
     public override Admission Admit(JobRequest request, Job job, Slot slot)
     {
+        if (_busy?.Contains(slot) == true)
+        {
+            request.NoteFoundSlots(_found!);
+            return Admission.Later;
+        }
+
         if (TryEnter(slot) || !_claims.TryGetValue(slot, out var failed))
         {
             return Admission.Yes;
@@ -59,7 +80,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQ
     /// <inheritdoc/>
     public override Admission Admit(LeaderRole role)
     {
-        var admission = queues.BelongsToHub(Home, role) || Claim.Redirect is not null ? base.Admit(role) : Admission.Later;
+        var admission = Queues.BelongsToHub(Home, role) || Claim.Redirect is not null ? base.Admit(role) : Admission.Later;
 
         // The owners may be able to do without the hub.
         return role == LeaderRole.Hub && admission is Admission.Postponed or Admission.Refused
@@ -78,34 +99,57 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQ
             return IsUsable(known);
         }
 
-        if (!queues.IsBorrowed(slot) || Parts.Leads.ReadyFor(Cluster, slot) is not { } lead)
+        if (!TryTake(slot) || !Queues.IsBorrowed(slot) || Parts.Leads.ReadyFor(Cluster, slot) is not { } lead)
         {
             return false;
         }
 
-        _claims[slot] = lead;
+        Enter(slot, lead);
         return true;
     }
 
     /// <inheritdoc/>
-    public override async ValueTask EnterAsync(IEnumerable<Slot> slots)
+    public override async ValueTask<bool> EnterAsync(IEnumerable<Slot> slots)
     {
-        var lacking = slots.Distinct().Where(slot => !TryEnter(slot) && !_claims.ContainsKey(slot)).ToList();
-        if (lacking.Count > 0)
+        List<Slot>? lacking = null;
+        _found ??= [];
+        foreach (var slot in slots)
         {
-            foreach (var (slot, loan) in await Parts.Leads.ClaimAsync(Cluster, lacking, asHub: true))
+            if (!_found.Add(slot) || TryEnter(slot) || _claims.ContainsKey(slot))
             {
-                _claims[slot] = loan;
+                continue;
+            }
+
+            if (TryTake(slot))
+            {
+                (lacking ??= []).Add(slot);
+            }
+            else
+            {
+                (_busy ??= []).Add(slot);
             }
         }
+
+        if (lacking is null)
+        {
+            return false;
+        }
+
+        var loans = await Parts.Leads.ClaimAsync(Cluster, lacking, asHub: true);
+        lacking.ForEach(slot => Enter(slot, loans[slot]));
+        return lacking.TrueForAll(TryEnter);
     }
+
+    /// <inheritdoc/>
+    public override long SnapshotsBefore(Slot slot) =>
+        _snapshotsBefore is not null && _snapshotsBefore.TryGetValue(slot, out var begun) ? begun : base.SnapshotsBefore(slot);
 
     /// <inheritdoc/>
     public override void NoteUse(ReadOnlySpan<Key> keys)
     {
         foreach (var key in keys)
         {
-            queues.NoteUse(Slot.Of(key));
+            Queues.NoteUse(Slot.Of(key));
         }
     }
 
@@ -139,14 +183,59 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, WorkQ
     /// <remarks>A slot that was given up counts too, since a job may have read it before.</remarks>
     protected override void AddBallots(Proposal proposal, KeyDigest[]? digests)
     {
-        foreach (var (slot, loan) in _claims)
+        var bySlot = _entered.Count > 1 ? digests?.ToLookup(static digest => Slot.Of(digest.Key)) : null;
+        foreach (var lead in _entered)
         {
-            if (loan.Lead is { } lead)
-            {
-                proposal.Add(lead, slot == Home ? digests : null);
-            }
+            proposal.Add(lead, bySlot is null ? digests : [.. bySlot[lead.Slot]]);
         }
     }
 
+    /// <inheritdoc/>
+    /// <remarks>
+    /// A read finds a slot without a quorum before anything is proposed. A proposal would fail there, and block its other slots too (rule
+    /// 8). So several slots save the read only if they have the same owners, and these are all up.
+    /// </remarks>
+    protected override bool AllSlotsMaySaveRead()
+    {
+        for (; _checked < _entered.Count; _checked++)
+        {
+            var lead = _entered[_checked];
+            _maySaveRead &= MaySaveReadUnder(lead) && (_checked == 0 || HaveSameLiveOwners(_entered[0].Slot, lead.Slot));
+        }
+
+        return _maySaveRead;
+    }
+
     private static bool IsUsable(Claim loan) => loan is { Lead: not null, Refusal: null };
+
+    private bool TryTake(Slot slot) => _busy?.Contains(slot) != true && Queues.TryTake(work, slot);
+
+    private void Enter(Slot slot, Claim loan)
+    {
+        _claims[slot] = loan;
+        if (loan.Lead is { } lead)
+        {
+            _entered.Add(lead);
+        }
+
+        // Other work may have begun a snapshot of the slot since this work started.
+        var begun = Parts.Snapshots.Begun;
+        if (begun != base.SnapshotsBefore(slot))
+        {
+            (_snapshotsBefore ??= [])[slot] = begun;
+        }
+    }
+
+    private bool HaveSameLiveOwners(Slot first, Slot other)
+    {
+        foreach (var owner in Cluster.Ring.Owners(other))
+        {
+            if (!Cluster.Ring.Owners(first).Contains(owner) || !Parts.Coordination.Leaders.CanReach(owner))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -9,8 +10,8 @@ using Toystore.Tasks;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The Redis jobs of one slot in a round. They run one after the other in memory, and what they have changed is stored together. So any
-/// number of them cost one quorum read for each key, and one quorum write.
+/// The Redis jobs of one slot in a round, or of several at the hub. They run one after the other in memory, and what they have changed is
+/// stored together. So any number of them cost one quorum read for each key, and one quorum write.
 /// </summary>
 /// <remarks>
 /// <see cref="OpenedKeys"/> reads, <see cref="JobRunner"/> runs, and <see cref="PendingCommit"/> stores. They are new in each round. This
@@ -46,11 +47,6 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     /// <inheritdoc/>
     public override LeadNeed TakeNeed()
     {
-        if (IsAtHub)
-        {
-            return LeadNeed.None; // it borrows each slot when a job first uses it
-        }
-
         var need = parts.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
         foreach (var request in _requests)
         {
@@ -65,6 +61,24 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         }
 
         return need;
+    }
+
+    /// <inheritdoc/>
+    public override IEnumerable<Slot> SlotsToBorrow()
+    {
+        foreach (var request in _requests)
+        {
+            // A script without keys waits in the line of some slot, which it may never use.
+            if (Queues!.BelongsToHub(request.Slot, request.Role) && Array.TrueForAll(request.Jobs, NamesItsSlots))
+            {
+                foreach (var slot in request.SlotsAtHub)
+                {
+                    yield return slot;
+                }
+            }
+        }
+
+        static bool NamesItsSlots(Job job) => !job.Keys.IsEmpty || job.Purpose != SlotPurpose.None;
     }
 
     /// <inheritdoc/>
@@ -147,10 +161,17 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     {
         foreach (var request in _requests)
         {
-            request.Answer(problem);
+            if (problem is null && request.TryRestart())
+            {
+                Queues!.Add(request);
+            }
+            else
+            {
+                request.Answer(problem);
+            }
         }
 
-        if (problem is null && _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity <= ReusedSizeMax)
+        if (problem is null && _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity + Lines.Capacity <= ReusedSizeMax)
         {
             _keys.Clear();
             _requests.Clear();
@@ -170,7 +191,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         {
             var isCurrent = request.Since == round.Cluster.Topology.SinceOf(request.Slot);
             var hasTime = Time.GetElapsedTime(round.Timestamp, request.Deadline.Timestamp) >= parts.Coordination.Limits.Timeout / 4;
-            if (!request.TryPass(Authority.Admit(request)) || !isCurrent || !hasTime)
+            if (!request.TryPass(Authority.Admit(request)) || !isCurrent || !hasTime || HasLostTimeToBallots(request))
             {
                 request.Jobs = [];
                 continue;
@@ -183,6 +204,11 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
 
         return new Deadline(earliest);
     }
+
+    // The sender gives a batch its full time again, and the ballots stay.
+    private bool HasLostTimeToBallots(JobRequest request) =>
+        BallotWait > parts.BallotWaitMax
+        && Array.Exists(request.Jobs, static job => job is { IsScriptOrTransaction: true, Purpose: SlotPurpose.None });
 
     private struct RoundState
     {

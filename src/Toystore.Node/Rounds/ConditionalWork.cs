@@ -39,7 +39,10 @@ internal sealed class ConditionalWork(
     private int ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;
 
     /// <inheritdoc/>
-    public override LeadNeed TakeNeed() => !IsAtHub || Queues!.BelongsToHub(Slot, Role) ? LeadNeed.Ballot : LeadNeed.None;
+    public override LeadNeed TakeNeed() => LeadNeed.Ballot;
+
+    /// <inheritdoc/>
+    public override IEnumerable<Slot> SlotsToBorrow() => Queues!.BelongsToHub(Slot, Role) ? [Slot] : [];
 
     /// <inheritdoc/>
     protected override void BeginRead(DigestReads reads)

@@ -9,6 +9,8 @@ namespace Toystore.Node.Rounds;
 /// <summary>A batch of jobs at its leader.</summary>
 internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadline deadline) : Completion<JobResult>
 {
+    private HashSet<Slot>? _foundSlots; // of keys that the jobs do not name; null unless one of these was busy in this round
+
     /// <summary>The slot for which the sender has chosen this node.</summary>
     public Slot Slot => slot;
 
@@ -48,6 +50,32 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     /// <summary>True if any of <see cref="Jobs"/> is voted on where that is possible.</summary>
     public bool WantsVote => Array.Exists(Jobs, static job => job.WantsVote);
 
+    /// <summary>The slots that the batch waits for at the hub: at least one, and each once.</summary>
+    public List<Slot> SlotsAtHub
+    {
+        get => field ??= NamedSlots();
+        private set;
+    }
+
+    /// <summary>Notes the slots that a job has turned out to need, of which some are busy.</summary>
+    public void NoteFoundSlots(HashSet<Slot> slots) => _foundSlots = slots;
+
+    /// <summary>Prepares the batch to wait for the slots that it has found too. Returns false if it has to be answered instead.</summary>
+    public bool TryRestart()
+    {
+        if (_foundSlots is null || Replies.Count > 0 || Redirect is not null)
+        {
+            return false;
+        }
+
+        SlotsAtHub = [.. SlotsAtHub.Union(_foundSlots)];
+        _foundSlots = null;
+        HasChanged = false;
+        RepliesBytes = 0;
+        Receipt = null;
+        return true;
+    }
+
     /// <summary>Returns true if the batch is admitted. Otherwise notes its redirect, or the refusal of its first job.</summary>
     public bool TryPass(Admission admission)
     {
@@ -81,6 +109,39 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         else
         {
             Fail(problem);
+        }
+    }
+
+    private List<Slot> NamedSlots()
+    {
+        var slots = new List<Slot>(1);
+        foreach (var job in batch.Jobs)
+        {
+            if (job.OnlySlot == slot || job.Keys.IsEmpty || !job.MaySpanSlots)
+            {
+                Add(slot);
+                continue;
+            }
+
+            foreach (var key in job.Keys)
+            {
+                Add(Slot.Of(key));
+            }
+        }
+
+        if (batch.Receipt is not null || slots.Count == 0)
+        {
+            Add(batch.Receipt?.Slot ?? slot);
+        }
+
+        return slots.Count == 1 ? slots : [.. slots.Distinct()];
+
+        void Add(Slot next)
+        {
+            if (slots is not [.., var last] || last != next)
+            {
+                slots.Add(next);
+            }
         }
     }
 }

@@ -27,19 +27,20 @@ internal sealed class KeyOpener(
     private static readonly TimeSpan UntilLarge = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Opens a key that no other work of this node has open. <paramref name="agreed"/>: its record, if a strict quorum is known to have
-    /// that. Returns null if it has to be tried again: it is still being loaded, or its slot has changed.
+    /// Opens a key that no other work of this node has open. <paramref name="read"/>: the round's read, which may have no result.
+    /// Returns null if the key has to be tried again: it is still being loaded, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<StoredKey?> OpenAsync(
         ClusterSnapshot cluster,
         Key key,
         Slot slot,
-        Container? agreed,
+        DigestRead read,
         DateTimeOffset now,
         Deadline deadline
     )
     {
+        var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
         if (
             (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline))
             is not var (record, certainty, transient)
@@ -132,6 +133,19 @@ internal sealed class KeyOpener(
     // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
     // would hide that it was written and deleted in between. So a sweep counts as a change.
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
+
+    // Reads this node's copy from the disk. Returns null if the disk is slow, or if the digests of the round's read differ.
+    private async Task<Container?> ReadConfirmedAsync(ClusterSnapshot cluster, Key key, DigestRead read)
+    {
+        var reading = coordinator.ReadOwnAsync(cluster, key);
+        if (!await Alarm.EndsBeforeAsync(reading, Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time), parts.Wheel))
+        {
+            return null;
+        }
+
+        var own = await reading;
+        return coordinator.Knows(cluster, Slot.Of(key), own) ? read.IfConfirmed(own.Container) : null;
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)

@@ -27,6 +27,9 @@ internal sealed record LeaderParts(
     /// <summary>The action that ends the long polls for a key, which this node has changed without having a copy.</summary>
     public Action<Key> Wake { get; init; } = null!;
 
+    /// <summary>The longest wait for ballots that counts against a script's time. After a longer one, it is sent again.</summary>
+    public TimeSpan BallotWaitMax => Coordination.Limits.Timeout / 4;
+
     /// <summary>The snapshots that backups read.</summary>
     public SlotSnapshots Snapshots { get; } = new(Limits.CollectionBytesMax, Coordination.Random, Coordination.Time);
 

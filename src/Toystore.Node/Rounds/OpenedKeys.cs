@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -22,7 +23,8 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private long _openedBytes;
-    private long _snapshotsBegun; // 0 unless the jobs write, and this node has snapshots
+    private bool _mayWrite;
+    private TimeSpan _ballotWait;
 
     /// <summary>The keyspace on which the jobs run.</summary>
     public Keyspace Keys => keys;
@@ -36,7 +38,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     /// <summary>The reason why a read has failed although enough owners could be reached; null if none has.</summary>
     public WriteOutcome.NotDone? Transient { get; private set; }
 
-    /// <summary>True if a collection had to be read into memory.</summary>
+    /// <summary>True if the round has loaded a collection or won a ballot, so that the next one would get further.</summary>
     public bool HasLoaded { get; private set; }
 
     private LeaderParts Parts => authority.Parts;
@@ -48,12 +50,8 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     /// <summary>Begins to read the receipts and the named keys. Keys beyond the first wave are opened when a job misses them.</summary>
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
     {
-        var snapshots = Parts.Snapshots.Begun;
-        _snapshotsBegun = snapshots > 0 && requests.Exists(static request => request.IsWrite) ? snapshots : 0;
-
-        // A backup's image has to be right even if the proposal is refused, so it is never made from this node's copy alone.
-        var keepsImages = _snapshotsBegun > 0 && Parts.Snapshots.Has(authority.Home);
-        if (!keepsImages && requests.Exists(static request => request.WantsVote))
+        _mayWrite = requests.Exists(static request => request.IsWrite);
+        if (requests.Exists(static request => request.WantsVote))
         {
             authority.SaveReadIfPossible();
         }
@@ -62,7 +60,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
         {
             if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))
             {
-                Begin(receipt.Key, reads);
+                Want(receipt.Key);
             }
 
             foreach (var job in request.Jobs)
@@ -72,20 +70,33 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
                     var slot = job.OnlySlot ?? Slot.Of(key);
                     if (begun.Count < KeysOfWaveMax && (slot == request.Slot || authority.LetsSpanSlots(job)) && authority.TryEnter(slot))
                     {
-                        Begin(key, reads);
+                        Want(key);
                     }
                 }
             }
         }
+
+        BeginWanted(reads);
     }
 
     /// <summary>Opens the named keys, once their digests have arrived. Leaves most of the memory for the keys that jobs miss.</summary>
     public ValueTask OpenNamedAsync() => OpenBegunAsync(OpenedBytesMax / 4);
 
-    /// <summary>Opens more keys, as far as possible. Returns false if they need several waves, and the time is up.</summary>
+    /// <summary>Opens more keys, as far as possible. Returns false if ballots or earlier waves of keys have used up the time.</summary>
     public async Task<bool> TryOpenAsync(IEnumerable<Key> wanted, Deadline until)
     {
         var closed = wanted.Where(key => authority.Covers(key) && keys.IfOpen(key) is null && _unopened?.Contains(key) != true);
+        var began = Time.GetTimestamp();
+        if (await authority.EnterAsync(closed.Select(authority.SlotOf)))
+        {
+            HasLoaded = true;
+            _ballotWait += Time.GetElapsedTime(began);
+            if (_ballotWait > Parts.BallotWaitMax)
+            {
+                return false;
+            }
+        }
+
         var waves = 0;
         foreach (var wave in closed.Chunk(KeysOfWaveMax).TakeWhile(_ => _openedBytes <= OpenedBytesMax))
         {
@@ -99,13 +110,13 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
                 await Task.Yield(); // this thread serves sockets too
             }
 
-            await authority.EnterAsync(wave.Select(authority.SlotOf));
             var reads = new DigestReads(Parts.Coordination, authority.Cluster);
             foreach (var key in wave.Where(key => authority.TryEnter(authority.SlotOf(key))))
             {
-                Begin(key, reads);
+                Want(key);
             }
 
+            BeginWanted(reads);
             await reads.AskAsync();
             await OpenBegunAsync(OpenedBytesMax);
         }
@@ -153,7 +164,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
         return lowest;
     }
 
-    private void Begin(Key key, DigestReads reads)
+    private void Want(Key key)
     {
         if (begun is [var only] && _begunKeys is null && only.Key != key)
         {
@@ -162,7 +173,16 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
 
         if ((_begunKeys?.Add(key) ?? begun.Count == 0) && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
         {
-            begun.Add((key, authority.BeginRead(reads, key, deadline)));
+            begun.Add((key, default));
+        }
+    }
+
+    // The authority has entered all slots of the wave by now, and decides for all of them whether to save the read.
+    private void BeginWanted(DigestReads reads)
+    {
+        foreach (ref var each in CollectionsMarshal.AsSpan(begun))
+        {
+            each.Read = authority.BeginRead(reads, each.Key, deadline);
         }
     }
 
@@ -174,7 +194,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
         for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
         {
             var (key, read) = begun[index];
-            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read.Record, keys.Now, deadline);
+            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read, keys.Now, deadline);
             if (opening.IsCompletedSuccessfully)
             {
                 Add(key, opening.Result);
@@ -221,9 +241,9 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
             return;
         }
 
-        if (_snapshotsBegun > 0)
+        if (_mayWrite && authority.SnapshotsBefore(authority.SlotOf(key)) is > 0 and var snapshots)
         {
-            Parts.Snapshots.Preserve(authority.SlotOf(key), stored, _snapshotsBegun);
+            Parts.Snapshots.Preserve(authority.SlotOf(key), stored, snapshots);
         }
 
         keys.Open(stored);

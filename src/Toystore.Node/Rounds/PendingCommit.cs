@@ -236,6 +236,11 @@ internal sealed class PendingCommit(Authority authority, OpenedKeys opened, List
 
     private Ending FinishWithoutRecords()
     {
+        if (uncommitted.Count == 0 && authority.HasMetBusySlots)
+        {
+            return Ending.RunAgain; // no reply depends on what was read
+        }
+
         var ending = authority.Finish(NothingToStore, deadline);
         _isProposed = ending.Kind == EndingKind.Propose;
         return ending;

@@ -13,24 +13,40 @@ internal sealed partial class Round
     // Removes the work that has to wait.
     private void Claim(List<RoundWork> all)
     {
-        List<RoundWork>? asking = null,
+        if (!_cluster.HasBallots)
+        {
+            all.ForEach(static work => work.Claim = default);
+            return;
+        }
+
+        List<Claimant>? asking = null,
             taking = null,
             borrowing = null;
         all.RemoveAll(work =>
         {
-            var need = _cluster.HasBallots ? work.TakeNeed() : LeadNeed.None;
-            work.Claim = _cluster.HasBallots && parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
-            if (need == LeadNeed.None || work.Claim.Lead is not null || (!work.IsAtHub && parts.Leads.IsAlone(_cluster, work.Slot)))
+            work.Claim = parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
+            if (work.IsAtHub)
+            {
+                var lacking = LoansLackedBy(work);
+                if (lacking is not null)
+                {
+                    (borrowing ??= []).Add(new Claimant(work, lacking));
+                }
+
+                return lacking is not null;
+            }
+
+            var need = work.TakeNeed();
+            if (need == LeadNeed.None || work.Claim.Lead is not null || parts.Leads.IsAlone(_cluster, work.Slot))
             {
                 return false;
             }
 
             var waiting =
-                work.IsAtHub ? borrowing ??= []
-                : need == LeadNeed.Ballot ? taking ??= []
+                need == LeadNeed.Ballot ? taking ??= []
                 : parts.Leads.MayBeLedElsewhere(_cluster, work.Slot) ? asking ??= []
                 : null;
-            waiting?.Add(work);
+            waiting?.Add(new Claimant(work, [work.Slot]));
             return waiting is not null;
         });
 
@@ -52,19 +68,57 @@ internal sealed partial class Round
         }
     }
 
-    private async Unawaited RunLaterAsync(List<RoundWork> all, Func<List<Slot>, Task<Dictionary<Slot, Claim>>> claim)
+    // Returns null if the hub has all ballots that the work is known to need.
+    private List<Slot>? LoansLackedBy(RoundWork work)
+    {
+        List<Slot>? lacking = null;
+        foreach (var slot in work.SlotsToBorrow())
+        {
+            var isReady = work.Queues!.IsBorrowed(slot) && parts.Leads.ReadyFor(_cluster, slot) is not null;
+            if (!isReady && work.Queues.TryTake(work, slot))
+            {
+                (lacking ??= []).Add(slot);
+            }
+        }
+
+        return lacking;
+    }
+
+    private async Unawaited RunLaterAsync(List<Claimant> all, Func<List<Slot>, Task<Dictionary<Slot, Claim>>> claim)
     {
         try
         {
-            var claims = await claim([.. all.Select(static work => work.Slot).Distinct()]);
-            all.ForEach(work => work.Claim = claims[work.Slot]);
+            var began = _coordination.Time.GetTimestamp();
+            var claims = await claim([.. all.SelectMany(static each => each.Slots).Distinct()]);
+            var wait = _coordination.Time.GetElapsedTime(began);
+            all.ForEach(each => Deliver(each, claims, wait));
         }
         catch (Exception problem)
         {
-            all.ForEach(work => work.Failed(problem));
+            all.ForEach(each => each.Work.Failed(problem));
             return;
         }
 
-        Begin(parts, all);
+        Begin(parts, all.ConvertAll(static each => each.Work));
     }
+
+    private void Deliver(Claimant claimant, Dictionary<Slot, Claim> claims, TimeSpan wait)
+    {
+        var (work, slots) = claimant;
+        work.Claim = slots.Contains(work.Slot) ? claims[work.Slot] : work.Claim;
+        var failed = slots.FindAll(slot => claims[slot].Lead is null);
+        if (failed.Count == 0)
+        {
+            work.BallotWait = wait;
+        }
+        else if (work.IsAtHub)
+        {
+            // A slot whose owners have changed meanwhile gets another try.
+            failed.RemoveAll(slot => !_coordination.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot)));
+            work.FailedLoans = failed.Distinct().ToDictionary(static slot => slot, slot => claims[slot]);
+        }
+    }
+
+    // Work that waits for the ballots of some slots.
+    private readonly record struct Claimant(RoundWork Work, List<Slot> Slots);
 }

@@ -8,31 +8,49 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// A slot's part in a <see cref="Round"/>: Redis jobs (<see cref="CommandWork"/>), or an operation on one record
+/// A part of a <see cref="Round"/>: Redis jobs (<see cref="CommandWork"/>), or an operation on one record
 /// (<see cref="RecordWork"/>). No other work of this node touches its keys between <see cref="Open"/> and its end.
 /// </summary>
 internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
 {
-    /// <summary>The slot of its keys.</summary>
+    /// <summary>The slot of its keys; the first one if it has several.</summary>
     public Slot Slot { get; set; } = slot;
 
     /// <summary>The span of a sampled request that it serves; null if there is none.</summary>
     public Activity? Span { get; protected set; }
 
-    /// <summary>The queues that it has left, and that wait for its end.</summary>
+    /// <summary>The queues in which it waits, and which wait for its end.</summary>
     public WorkQueues? Queues { get; set; }
 
-    /// <summary>True if it has waited in the hub's queue.</summary>
+    /// <summary>The position among all work of its queues, in the order of arrival.</summary>
+    public long Number { get; set; }
+
+    /// <summary>The lines of the slots that it waits for or has. The lock of the queues guards them.</summary>
+    public List<WorkQueues.SlotLine> Lines { get; } = new(1);
+
+    /// <summary>True while it is listed for a round that has not begun.</summary>
+    public bool IsInNextRound { get; set; }
+
+    /// <summary>True if this node runs it as the hub.</summary>
     public bool IsAtHub { get; set; }
 
     /// <summary>The lead of its slot, or the reason why there is none; <c>default</c> if it has needed none.</summary>
     public Claim Claim { get; set; }
 
+    /// <summary>The slots that its round has failed to borrow for it, with the reasons; null for none.</summary>
+    public Dictionary<Slot, Claim>? FailedLoans { get; set; }
+
+    /// <summary>The time that its round has taken to win its ballots; zero unless it has won them all.</summary>
+    public TimeSpan BallotWait { get; set; }
+
     /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
     public Authority Authority { get; set; } = null!;
 
-    /// <summary>Returns what it needs before it reads, in a cluster with ballots. Ask once for each round.</summary>
+    /// <summary>Returns what it needs before it reads, at an owner in a cluster with ballots. Ask once for each round.</summary>
     public virtual LeadNeed TakeNeed() => LeadNeed.None;
+
+    /// <summary>Returns the slots whose ballots it needs before it reads, if it runs at the hub.</summary>
+    public virtual IEnumerable<Slot> SlotsToBorrow() => [];
 
     /// <summary>Begins to read its keys.</summary>
     public abstract void Open(RoundStart round);
@@ -78,6 +96,8 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
         Close(hasFailed: problem is not null);
         Authority?.Release(); // work may fail before it has one
         Authority = null!;
+        FailedLoans = null;
+        BallotWait = default;
         Queues!.Release(this);
         Answer(problem);
     }

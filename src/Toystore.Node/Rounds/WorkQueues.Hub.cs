@@ -5,12 +5,9 @@ using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;
 
-/// <content>
-/// The hub's queue. All slots that this node has borrowed share it, so a job may use any of them without taking locks in an order.
-/// </content>
+/// <content>The slots that this node has borrowed as the hub. Their work waits in the same lines as any other.</content>
 internal sealed partial class WorkQueues : ISlotQueues
 {
-    private readonly SlotLine _hub = new();
     private long[]? _usedAt; // by slot: when a job for several slots last used it; 0 unless it is borrowed
     private int _borrowed;
 
@@ -20,15 +17,16 @@ internal sealed partial class WorkQueues : ISlotQueues
     /// <inheritdoc/>
     public bool IsBorrowed(Slot slot) => _usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) != 0;
 
-    /// <summary>True if a request belongs in the hub's queue. Its slot may have been given back while it waited there.</summary>
+    /// <summary>True if this node runs a request as the hub. Its slot may have been given back while it waited.</summary>
     public bool BelongsToHub(Slot slot, LeaderRole role) => role == LeaderRole.Borrower || IsBorrowed(slot);
 
     /// <summary>Notes that a job for several slots has used a slot. Only for the hub's work.</summary>
     public void NoteUse(Slot slot)
     {
-        if (IsBorrowed(slot))
+        // The slot may be given back at this moment, and must not count as borrowed again.
+        if (_usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) is not 0 and var last)
         {
-            _usedAt![slot.Index] = time.GetTimestamp() | 1;
+            Interlocked.CompareExchange(ref usedAt[slot.Index], time.GetTimestamp() | 1, last);
         }
     }
 
@@ -42,27 +40,24 @@ internal sealed partial class WorkQueues : ISlotQueues
         ];
 
     /// <inheritdoc/>
-    public Task BorrowAsync(Slot slot)
+    public async Task BorrowAsync(Slot slot)
     {
+        Task borrowed;
         lock (_lock)
         {
-            if (IsBorrowed(slot) || !_busy.ContainsKey(slot))
+            // Work of the hub is not waited for, since it may be waiting for this loan.
+            if (_busy.GetValueOrDefault(slot) is not { Holder.IsAtHub: false } line)
             {
                 Borrow(slot);
-                return Task.CompletedTask;
+                return;
             }
+
+            line.Borrower ??= new TaskCompletionSource();
+            borrowed = line.Borrower.Task;
         }
 
-        return BetweenRoundsAsync(slot, () =>
-        {
-            lock (_lock)
-            {
-                Borrow(slot);
-                _hub.Waiting.AddRange(_busy[slot].Waiting); // the hub is at work, and takes them next
-                _busy[slot].Waiting.Clear();
-                return true;
-            }
-        });
+        await borrowed;
+        await Task.Yield(); // out of the work that has ended
     }
 
     /// <inheritdoc/>
@@ -80,14 +75,33 @@ internal sealed partial class WorkQueues : ISlotQueues
     /// <inheritdoc/>
     public async Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act)
     {
-        while (true)
+        var pause = new Pause<T>(slot, act);
+        Add(pause, toHub: false);
+        return await pause.Result;
+    }
+
+    /// <inheritdoc/>
+    public SlotHold TryHold(IEnumerable<Slot> slots)
+    {
+        var holder = new Pause<bool>(default, static () => true); // it joins no round
+        lock (_lock)
         {
-            var pause = new Pause<T>(slot, act);
-            Add(pause, toHub: false);
-            if (await pause.Result is (true, var result))
-            {
-                return result!;
-            }
+            Register(holder, toHub: false);
+            var held = slots.Where(slot => !IsBorrowed(slot) && !_busy.ContainsKey(slot) && TryTake(holder, slot)).ToList();
+            return new SlotHold(held, () => Release(holder));
+        }
+    }
+
+    private bool RunsAtHub(RoundWork work) => work.IsAtHub || IsBorrowed(work.Slot);
+
+    // Borrows a slot that has just become free, if the hub waits for it.
+    private void BorrowIfAwaited(SlotLine line, ref List<TaskCompletionSource>? borrowers)
+    {
+        if (line.Borrower is { } borrower)
+        {
+            line.Borrower = null;
+            Borrow(line.Slot);
+            (borrowers ??= []).Add(borrower);
         }
     }
 
@@ -99,15 +113,15 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
     }
 
-    // An action that has a slot's turn. It does not run if the slot has changed queues while it waited.
+    // An action that has a slot's turn.
     private sealed class Pause<T>(Slot slot, Func<T> act) : RoundWork(slot)
     {
-        private readonly Completion<(bool, T?)> _ended = new();
-        private (bool HasRun, T? Result) _result;
+        private readonly Completion<T> _ended = new();
+        private T? _result;
 
-        public ValueTask<(bool, T?)> Result => _ended.Result;
+        public ValueTask<T> Result => _ended.Result;
 
-        public override void Open(RoundStart round) => _result = IsAtHub == Queues!.IsBorrowed(Slot) ? (true, act()) : default;
+        public override void Open(RoundStart round) => _result = act();
 
         public override ValueTask<Ending> RunAsync() => new(Ending.Decided(null));
 
@@ -117,7 +131,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         {
             if (problem is null)
             {
-                _ended.Complete(_result);
+                _ended.Complete(_result!);
             }
             else
             {

@@ -1,96 +1,117 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The work that waits at a leader, in a queue for each slot. A slot is in one round at a time, which is all the locking that atomic
-/// operations need. Slots that become ready together share their round. The callers bound the amount of work. Safe to call from any thread.
+/// The work that waits at a leader, in a line for each slot. A slot is in one round at a time, which is all the locking that atomic
+/// operations need. Work that becomes ready together shares its round. The callers bound the amount of work. Safe to call from any thread.
 /// </summary>
+/// <remarks>
+/// Work for several slots waits in the line of each, and starts when it is first in all of them and they are all free. Every line is in the
+/// order of <see cref="RoundWork.Number"/>, and running work never waits for a slot. So there is no deadlock, and no work starves.
+/// </remarks>
 /// <param name="runRound">Runs a round. Each work calls <see cref="Release"/> when it ends.</param>
 /// <param name="newWork">Creates work for jobs.</param>
 /// <param name="time">The clock.</param>
 internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<CommandWork> newWork, TimeProvider time)
 {
-    private const int SlotsOfRoundMax = 256;
+    private const int WorkOfRoundMax = 256;
     private const int RecordsOfSlotMax = 64;
     private const int SparesMax = 1024;
 
-    private readonly Lock _lock = new(); // guards the fields below, and all queues
+    private readonly Lock _lock = new(); // guards the fields below, and all lines
     private readonly Dictionary<Slot, SlotLine> _busy = [];
     private readonly Stack<SlotLine> _spares = [];
     private readonly Stack<CommandWork> _spareWork = [];
     private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
+    private long _lastNumber;
+    private int _count;
 
     /// <summary>The amount of work that waits or runs.</summary>
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _busy.Values.Append(_hub).Sum(static line => line.Running + line.Waiting.Count);
-            }
-        }
-    }
+    public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Adds jobs to the last work of their slot, or else to new work.</summary>
+    /// <summary>Adds jobs to the last work that waits for one of their slots, or else to new work.</summary>
     public void Add(JobRequest request)
     {
-        NextRound? begun;
+        var toHub = BelongsToHub(request.Slot, request.Role);
+        ReadOnlySpan<Slot> slots = toHub ? CollectionsMarshal.AsSpan(request.SlotsAtHub) : [request.Slot];
+        NextRound? begun = null;
         lock (_lock)
         {
-            var line = LineOf(request.Slot, request.Role == LeaderRole.Borrower, out begun);
-            if (line.Waiting is not [.., CommandWork last] || !last.TryAdd(request))
+            if (LastWaitingFor(slots) is not CommandWork work || work.IsAtHub != toHub || !work.TryAdd(request))
             {
-                last = _spareWork.TryPop(out var spare) ? spare : newWork();
-                last.Slot = request.Slot;
-                line.Waiting.Add(last);
-                last.TryAdd(request);
+                work = _spareWork.TryPop(out var spare) ? spare : newWork();
+                work.Slot = slots[0];
+                work.TryAdd(request);
+                Register(work, toHub);
             }
+
+            Enqueue(work, slots, ref begun);
         }
 
         Begin(begun);
     }
 
-    /// <summary>Adds other work. <paramref name="toHub"/>: true to add it to the hub's queue even if its slot is not borrowed.</summary>
+    /// <summary>Adds other work. <paramref name="toHub"/>: true to run it as the hub even if its slot is not borrowed.</summary>
     public void Add(RoundWork work, bool toHub)
-    {
-        NextRound? begun;
-        lock (_lock)
-        {
-            LineOf(work.Slot, toHub, out begun).Waiting.Add(work);
-        }
-
-        Begin(begun);
-    }
-
-    /// <summary>Notes that work of a slot has ended. After the last one, the slot joins the next round or is idle.</summary>
-    public void Release(RoundWork work)
     {
         NextRound? begun = null;
         lock (_lock)
         {
-            var line = work.IsAtHub ? _hub : _busy[work.Slot];
-            if (--line.Running > 0)
-            {
-                return;
-            }
-
-            if (line.Waiting.Count > 0)
-            {
-                begun = Join(line);
-            }
-            else if (line != _hub && _busy.Remove(work.Slot) && _spares.Count < SparesMax)
-            {
-                _spares.Push(line);
-            }
+            Register(work, toHub);
+            Enqueue(work, [work.Slot], ref begun);
         }
 
         Begin(begun);
+    }
+
+    /// <summary>Gives running work one more slot. Returns false if the slot is in use, or if earlier work waits for it.</summary>
+    public bool TryTake(RoundWork work, Slot slot)
+    {
+        lock (_lock)
+        {
+            var line = LineOf(slot);
+            if (line.Holder is not null)
+            {
+                return line.Holder == work || slot == work.Slot; // operations on records share theirs
+            }
+
+            if (line.Waiting is [var first, ..] && first.Number < work.Number)
+            {
+                return false;
+            }
+
+            line.Hold(work);
+            work.Lines.Add(line);
+            return true;
+        }
+    }
+
+    /// <summary>Frees the slots of work that has ended. The work that is next in their lines joins a round.</summary>
+    public void Release(RoundWork work)
+    {
+        NextRound? begun = null;
+        List<TaskCompletionSource>? borrowers = null;
+        lock (_lock)
+        {
+            _count--;
+            foreach (var line in work.Lines)
+            {
+                if (--line.Running == 0)
+                {
+                    BorrowIfAwaited(line, ref borrowers);
+                    Free(line, ref begun);
+                }
+            }
+
+            work.Lines.Clear();
+        }
+
+        Begin(begun);
+        borrowers?.ForEach(static borrower => borrower.SetResult());
     }
 
     /// <summary>Keeps work that has ended and was cleared, for other jobs.</summary>
@@ -105,65 +126,144 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         }
     }
 
-    // Takes the jobs at the head of a queue, or its first operations on different records. A conditional write is the only write of its
-    // key in a round: two would become one record, and the retry of the first would not find its request id.
-    private void Take(SlotLine line, List<RoundWork> round)
+    // This method and those below it require the lock, as far as Begin.
+    private RoundWork? LastWaitingFor(ReadOnlySpan<Slot> slots)
     {
-        var (waiting, count) = (line.Waiting, 1);
-        while (count < Math.Min(waiting.Count, RecordsOfSlotMax) && IsOfAnotherRecord(waiting, count))
+        RoundWork? latest = null;
+        foreach (var slot in slots)
         {
-            count++;
-        }
-
-        foreach (var work in CollectionsMarshal.AsSpan(waiting)[..count])
-        {
-            (work.Queues, work.IsAtHub) = (this, line == _hub);
-            round.Add(work);
-        }
-
-        waiting.RemoveRange(0, count);
-        line.Running = count;
-    }
-
-    private static bool IsOfAnotherRecord(List<RoundWork> waiting, int index) =>
-        waiting[index] is RecordWork next && waiting.Take(index).All(work => work is RecordWork earlier && earlier.Key != next.Key);
-
-    // Requires the lock. A slot that was idle joins the next round.
-    private SlotLine LineOf(Slot slot, bool toHub, out NextRound? begun)
-    {
-        if (toHub || IsBorrowed(slot))
-        {
-            begun = _hub is { Running: 0, Waiting.Count: 0 } ? Join(_hub) : null;
-            return _hub;
-        }
-
-        ref var line = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out var isBusy);
-        line ??= _spares.TryPop(out var spare) ? spare : new SlotLine();
-        begun = isBusy ? null : Join(line);
-        return line;
-    }
-
-    // Requires the lock. Returns the round if it is a new one.
-    private NextRound? Join(SlotLine line)
-    {
-        var context = SocketLoop.IsAtWork ? Thread.CurrentThread : SynchronizationContext.Current ?? (object)TaskScheduler.Current;
-        foreach (var round in _forming)
-        {
-            if (round.Context == context && round.Lines.Count < SlotsOfRoundMax)
+            if (_busy.GetValueOrDefault(slot)?.Waiting is [.., var last] && (latest is null || last.Number > latest.Number))
             {
-                round.Lines.Add(line);
-                return null;
+                latest = last;
             }
         }
 
-        _forming.Add(new NextRound(context, [line]));
-        return _forming[^1];
+        return latest;
     }
 
-    // The slots of all requests that have arrived together join a new round before it runs.
-    private void Begin(NextRound? round)
+    private void Register(RoundWork work, bool toHub)
     {
-        if (round is not null)
+        work.Queues = this;
+        work.IsAtHub = toHub;
+        work.Number = ++_lastNumber;
+        _count++;
+    }
+
+    private void Enqueue(RoundWork work, ReadOnlySpan<Slot> slots, ref NextRound? begun)
+    {
+        foreach (var slot in slots)
+        {
+            var line = LineOf(slot);
+            if (line.Waiting is not [.., var last] || last != work)
+            {
+                line.Waiting.Add(work);
+                work.Lines.Add(line);
+            }
+        }
+
+        if (work.Lines[0].IsFreeFor(work))
+        {
+            Join(work, ref begun);
+        }
+    }
+
+    private SlotLine LineOf(Slot slot)
+    {
+        ref var line = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot, out _);
+        line ??= _spares.TryPop(out var spare) ? spare : new SlotLine();
+        line.Slot = slot;
+        return line;
+    }
+
+    private void Free(SlotLine line, ref NextRound? begun)
+    {
+        line.Holder = null;
+        if (line.Waiting is [var next, ..])
+        {
+            Join(next, ref begun);
+        }
+        else if (_busy.Remove(line.Slot) && _spares.Count < SparesMax)
+        {
+            _spares.Push(line);
+        }
+    }
+
+    // Adds work that may be ready to a round that has not begun. A new round is put in front of `begun`.
+    private void Join(RoundWork work, ref NextRound? begun)
+    {
+        if (work.IsInNextRound)
+        {
+            return;
+        }
+
+        work.IsInNextRound = true;
+        var context = SocketLoop.IsAtWork ? Thread.CurrentThread : SynchronizationContext.Current ?? (object)TaskScheduler.Current;
+        foreach (var round in _forming)
+        {
+            if (round.Context == context && round.Work.Count < WorkOfRoundMax)
+            {
+                round.Work.Add(work);
+                return;
+            }
+        }
+
+        begun = new NextRound(context, [work], begun);
+        _forming.Add(begun);
+    }
+
+    // Work that lacks a slot keeps its places, and joins another round when that slot is freed.
+    private void StartIfReady(RoundWork work, List<RoundWork> round)
+    {
+        work.IsInNextRound = false;
+        foreach (var line in work.Lines)
+        {
+            if (!line.IsFreeFor(work))
+            {
+                return;
+            }
+        }
+
+        var first = round.Count;
+        var waiting = work.Lines[0].Waiting;
+        Start(work, round);
+        while (waiting is [RecordWork next, ..] && MayRunBeside(next, CollectionsMarshal.AsSpan(round)[first..]))
+        {
+            Start(next, round);
+        }
+    }
+
+    private void Start(RoundWork work, List<RoundWork> round)
+    {
+        foreach (var line in work.Lines)
+        {
+            line.Waiting.Remove(work);
+            line.Hold(work);
+        }
+
+        work.IsAtHub = RunsAtHub(work);
+        round.Add(work);
+    }
+
+    // Operations on different records share their slot. A conditional write is the only write of its key in a round: two would become one
+    // record, and the retry of the first would not find its request id.
+    private bool MayRunBeside(RecordWork next, ReadOnlySpan<RoundWork> started)
+    {
+        foreach (var work in started)
+        {
+            var isOfAnotherRecord = work is RecordWork earlier && earlier.Key != next.Key;
+            if (!isOfAnotherRecord)
+            {
+                return false;
+            }
+        }
+
+        return started.Length < RecordsOfSlotMax && RunsAtHub(next) == started[0].IsAtHub;
+    }
+
+    // All requests that have arrived together join a new round before it runs.
+    private void Begin(NextRound? begun)
+    {
+        for (var round = begun; round is not null; round = round.BegunWith)
         {
             _ = BeginAsync(round);
         }
@@ -184,24 +284,46 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         lock (_lock)
         {
             _forming.Remove(round);
-            all = new List<RoundWork>(round.Lines.Count);
-            round.Lines.ForEach(line => Take(line, all));
+            all = new List<RoundWork>(round.Work.Count);
+            round.Work.ForEach(work => StartIfReady(work, all));
         }
 
-        runRound(all);
+        if (all.Count > 0)
+        {
+            runRound(all);
+        }
     }
 
-    private sealed class SlotLine
+    /// <summary>The work that has a slot, and the work that waits for it.</summary>
+    internal sealed class SlotLine
     {
+        public Slot Slot { get; set; }
+
         public List<RoundWork> Waiting { get; } = [];
 
+        /// <summary>The running work, or one of several operations on records; null if the slot is free.</summary>
+        public RoundWork? Holder { get; set; }
+
         public int Running { get; set; }
+
+        /// <summary>The hub's wait to borrow the slot when the running work has ended; null if it does not wait.</summary>
+        public TaskCompletionSource? Borrower { get; set; }
+
+        public bool IsFreeFor(RoundWork work) => Holder is null && Waiting[0] == work;
+
+        public void Hold(RoundWork work)
+        {
+            Holder = work;
+            Running++;
+        }
     }
 
-    private sealed class NextRound(object context, List<SlotLine> lines)
+    private sealed class NextRound(object context, List<RoundWork> work, NextRound? begunWith)
     {
         public object Context => context;
 
-        public List<SlotLine> Lines => lines;
+        public List<RoundWork> Work => work;
+
+        public NextRound? BegunWith => begunWith;
     }
 }

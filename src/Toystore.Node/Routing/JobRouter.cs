@@ -100,7 +100,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
         {
             if (queue.NextBatch(parts.Time) is not { Length: > 0 } jobs)
             {
-                await (queue.Waiting.Count > 0 ? Task.Delay(SlotQueue.Pause, parts.Time) : Task.CompletedTask);
+                await queue.PauseAsync(parts.Time);
                 continue;
             }
 
@@ -108,7 +108,15 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             {
                 Activity.Current = queue.Span;
                 var deadline = Deadline.After(parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes), parts.Time);
-                queue.Answer(await SendAsync(slot, jobs, deadline, isPoll), parts.Time);
+                var sending = SendAsync(slot, jobs, deadline, isPoll);
+                if (slot is null)
+                {
+                    await queue.AnswerUnlessSlowAsync(sending.AsTask(), parts.Time, parts.Wheel);
+                }
+                else
+                {
+                    queue.Answer(await sending, parts.Time);
+                }
             }
             catch (Exception problem)
             {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
@@ -11,7 +12,7 @@ namespace Toystore.Node.Routing;
 /// collection is being loaded, is <em>held</em> and sent again later. So are the later jobs of its client, which keeps their order, and
 /// those for its keys. All others pass it. Not thread-safe.
 /// </summary>
-internal sealed class SlotQueue
+internal sealed partial class SlotQueue
 {
     private const int BatchJobsMax = 256;
     private const int BatchBytesMax = 4 << 20;
@@ -36,9 +37,6 @@ internal sealed class SlotQueue
     private HashSet<ClientState>? _heldClients;
     private HashSet<Key>? _heldKeys;
 
-    /// <summary>The pause before a queue that has only held jobs is looked at again.</summary>
-    public static TimeSpan Pause => HoldMin;
-
     /// <summary>The jobs that have arrived. The router's lock guards them.</summary>
     public List<PendingJob> Arrived { get; } = [];
 
@@ -56,14 +54,24 @@ internal sealed class SlotQueue
     {
         var now = time.GetTimestamp();
         (Bytes, Span, _heldClients, _heldKeys) = (0, null, null, null);
+        var blocked = CollectSlowBatches(time);
         foreach (var pending in Waiting)
         {
+            if (pending.IsInSlowBatch)
+            {
+                continue;
+            }
+
             var bytes =
                 pending.Job.Bytes
                 + (pending.Job.Foreign.Count == 0 ? 0 : pending.Job.Foreign.Sum(static key => JobCodec.SizeBound(key.Dump)));
             if (RefusalOf(pending, bytes, now) is { } refusal)
             {
                 pending.End(refusal);
+            }
+            else if (blocked?.Stops(pending) == true)
+            {
+                blocked.Add(pending);
             }
             else if (now < pending.HeldUntil || FollowsHeld(pending.Job))
             {
@@ -116,6 +124,12 @@ internal sealed class SlotQueue
 
         EndBatch();
     }
+
+    /// <summary>Waits before the queue is looked at again, after it had no job to send.</summary>
+    public Task PauseAsync(TimeProvider time) =>
+        Waiting.Count == 0 ? Task.CompletedTask
+        : _slow is { Count: > 0 } ? Task.WhenAny([Task.Delay(PauseBesideSlow, time), .. _slow.Select(static slow => slow.Sending)])
+        : Task.Delay(HoldMin, time);
 
     /// <summary>Fails the jobs of the last batch with the exception of a bug.</summary>
     public void Fail(Exception problem)
@@ -180,6 +194,9 @@ internal sealed class SlotQueue
         /// <summary>The job.</summary>
         public Job Job => job;
 
+        /// <summary>The slots of the keys that it names; if it names none, slot 0, where its receipt is.</summary>
+        public Slot[] Slots => field ??= job.Keys.IsEmpty ? [default] : Array.ConvertAll(job.Keys.ToArray(), static key => Slot.Of(key));
+
         /// <summary>The span of its request; null unless that is sampled.</summary>
         public Activity? Span { get; } = Spans.Current;
 
@@ -191,6 +208,9 @@ internal sealed class SlotQueue
 
         /// <summary>The timestamp before which it is not sent again.</summary>
         public long HeldUntil { get; private set; } = long.MinValue;
+
+        /// <summary>True while it is under way in a batch that the queue no longer waits for.</summary>
+        public bool IsInSlowBatch { get; set; }
 
         /// <summary>True once it has its reply.</summary>
         public bool HasEnded { get; private set; }

@@ -4,19 +4,32 @@ namespace Toystore.Node.Voting;
 
 /// <summary>
 /// The queues in which a leader's work waits, as far as <see cref="Leads"/> needs them. They are in a later layer, since their rounds use
-/// this one. Each slot has its own queue, except those that this node has borrowed as the hub, which share one.
+/// this one.
 /// </summary>
 internal interface ISlotQueues
 {
-    /// <summary>True if a slot's work waits in the hub's queue.</summary>
+    /// <summary>True if this node runs a slot's work as the hub.</summary>
     bool IsBorrowed(Slot slot);
 
-    /// <summary>Sends a slot's work to the hub's queue, from the end of its round on. Only for the hub's work.</summary>
+    /// <summary>Marks a slot as borrowed. Waits only for work that this node runs there as an owner.</summary>
     Task BorrowAsync(Slot slot);
 
-    /// <summary>Gives a slot its own queue again. Only for the hub's work, once that is done with the slot's keys.</summary>
+    /// <summary>Marks a slot as no longer borrowed. Only for work that has the slot, and is done with its keys.</summary>
     void Return(Slot slot);
 
     /// <summary>Runs an action between two rounds of a slot.</summary>
     Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act);
+
+    /// <summary>Takes those of some slots that are idle and not borrowed, as an owner's round would.</summary>
+    SlotHold TryHold(IEnumerable<Slot> slots);
+}
+
+/// <summary>Slots in which no work runs until this is disposed of, which must happen exactly once.</summary>
+internal sealed class SlotHold(List<Slot> slots, Action release) : IDisposable
+{
+    /// <summary>The slots.</summary>
+    public List<Slot> Slots => slots;
+
+    /// <inheritdoc/>
+    public void Dispose() => release();
 }

@@ -30,6 +30,7 @@ internal static class Catalogue
             BackupMutations.All,
             PartitionMutations.All,
             VotingMutations.All,
+            HubMutations.All,
             WatchMutations.All,
         }
             .SelectMany(all => all)

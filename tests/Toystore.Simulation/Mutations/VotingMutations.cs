@@ -21,7 +21,7 @@ internal static class VotingMutations
     private const string Authority = "src/Toystore.Node/Rounds/Authority.cs";
     private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
     private const string Runner = "src/Toystore.Node/Rounds/JobRunner.cs";
-    private const string Opening = "src/Toystore.Node/Rounds/OpenedKeys.cs";
+    private const string Snapshots = "src/Toystore.Node/Rounds/SlotSnapshots.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
 
     // Several faults have to meet within milliseconds for these, which a seed seldom draws. A scripted test fails with each.
@@ -237,7 +237,7 @@ internal static class VotingMutations
             new(
                 "snapshot-without-images",
                 "A leader changes a key without keeping its image for a backup.",
-                new Edit(Opening, "if (_snapshotsBegun > 0)", "if (!IsPlanted && _snapshotsBegun > 0)")
+                new Edit(Snapshots, "each.Number <= begun", "!IsPlanted && each.Number <= begun")
             ),
         }.Select(static mutation =>
             mutation with

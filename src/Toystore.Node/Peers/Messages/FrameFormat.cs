@@ -78,6 +78,9 @@ internal static class FrameFormat
     /// <summary>The first version in which a job may ask for the keys that it has read and changed.</summary>
     public const ushort VersionOfFootprints = 12;
 
+    /// <summary>The first version in which <see cref="PeerRequest.Many"/> may ask for containers.</summary>
+    public const ushort VersionOfManyContainers = 12;
+
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
     /// </summary>

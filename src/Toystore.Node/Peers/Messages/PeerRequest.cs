@@ -298,6 +298,7 @@ internal abstract partial record PeerRequest
                     type
                         is not (
                             FrameType.ReadValue
+                            or FrameType.ReadContainer
                             or FrameType.ReadDigest
                             or FrameType.ReadLast
                             or FrameType.Store

@@ -1,0 +1,50 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes in the hub's reads and overlapping rounds (docs/protocols/rounds.md). They are hunted where there is a bank.</summary>
+internal static class HubMutations
+{
+    private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
+    private const string Borrowed = "src/Toystore.Node/Rounds/Borrowed.cs";
+    private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
+    private const string Sender = "src/Toystore.Node/Routing/SlotQueue.Hub.cs";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. new Mutation[]
+        {
+            new(
+                "hub-takes-busy-slot",
+                "A script uses a slot that another round of the hub has.",
+                new Edit(Queues, "return line.Holder == work ||", "return IsPlanted || line.Holder == work ||")
+            ),
+            new(
+                "hub-sends-no-digests",
+                "A proposal for several slots lacks the digests of the records that the hub has read alone.",
+                new Edit(Borrowed, "[.. bySlot[lead.Slot]]", "IsPlanted ? [] : [.. bySlot[lead.Slot]]")
+            ),
+            new(
+                "hub-trusts-one-owner",
+                "A hub that is no owner takes one owner's record, whatever the digests of the others.",
+                new Edit(Digests, "HaveDigestOf(fetched.Container, from: 1)", "(IsPlanted || HaveDigestOf(fetched.Container, from: 1))")
+            ),
+            new(
+                "hub-misses-snapshot",
+                "A script keeps no images for a snapshot that began after its round did, and before it found the slot.",
+                new Edit(Borrowed, "if (begun != base.SnapshotsBefore(slot))", "if (!IsPlanted && begun != base.SnapshotsBefore(slot))")
+            )
+            {
+                MayEscape = "a snapshot has to begin in the middle of a script; HubOverlapTests has the case",
+            },
+            new(
+                "batches-share-receipt",
+                "A batch passes a slow one of the same slot, and overwrites its receipt.",
+                new Edit(Sender, "_slots.Overlaps(pending.Slots)", "(!IsPlanted && _slots.Overlaps(pending.Slots))")
+            )
+            {
+                MayEscape = "the outcome is then unknown, which the oracles allow; HubOverlapTests has the case",
+            },
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstBanking + 1 }),
+    ];
+}

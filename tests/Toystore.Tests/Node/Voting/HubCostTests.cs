@@ -1,0 +1,146 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>The messages and syncs of the hub's rounds. Node 0 is the hub.</summary>
+public sealed class HubCostTests
+{
+    // Like a job queue's script, it names some keys and makes up the others.
+    private const string Enqueue = """
+        local id = redis.call('incr', KEYS[1])
+        redis.call('rpush', KEYS[2], id)
+        for i = 1, 20 do redis.call('hset', ARGV[1] .. i, 'last', id) end
+        return id
+        """;
+
+    private static readonly ClusterShape Three = VotingWorld.Five with { Members = 3 };
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_script_across_slots_costs_the_calls_and_syncs_of_a_script_in_one_slot(int sender) =>
+        TestCluster.Run(Three, async cluster =>
+        {
+            var tagged = await CostAsync($"{{{cluster.KeyOf(0, 1, 2)}}}");
+            Assert.Equal(4 + sender, tagged.Calls);
+            Assert.Equal(tagged, await CostAsync("queue"));
+
+            async Task<(int Calls, int Syncs)> CostAsync(string prefix)
+            {
+                await WarmUpAsync(cluster, sender, prefix);
+                cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
+                var (script, syncs) = (EnqueueAsync(cluster, sender, prefix), 0);
+                while (!script.IsCompleted)
+                {
+                    await cluster.PassAsync(5);
+                    syncs += cluster.Nodes.Count(SyncWaitingWrites);
+                }
+
+                cluster.Nodes.ForEach(static node => node.Store.ReleaseWrites());
+                Assert.Equal("2", await script);
+                return (cluster.Fabric.Sent.Count, syncs);
+            }
+        });
+
+    [Fact]
+    public void Owners_of_an_earlier_release_are_asked_for_one_container_at_a_time() =>
+        TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.OfBallots }, async cluster =>
+        {
+            for (var owner = 1; owner < 5; owner++)
+            {
+                cluster.Link(0, owner).Version = FrameFormat.VersionOfBallots;
+            }
+
+            await WarmUpAsync(cluster, 0, "queue");
+            Assert.Equal("2", await EnqueueAsync(cluster, 0, "queue"));
+            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => FetchesMany(sent.Request));
+        });
+
+    [Fact]
+    public void Records_that_the_hub_has_to_read_from_its_disk_share_a_message_too() => TestCluster.Run(Three, async cluster =>
+        {
+            string[] increments = [.. Enumerable.Range(0, 10).Select(static index => $"incr key{index}")];
+            await cluster.ExecAsync(0, increments);
+            await ForgetCostsAsync(cluster);
+            cluster.Nodes[0].Store.HoldReads();
+            var second = cluster.ExecAsync(0, increments);
+            await cluster.PassAsync(2);
+            cluster.Nodes[0].Store.ReleaseReads();
+            Assert.Equal("[2 2 2 2 2 2 2 2 2 2]", await second);
+            Assert.Single(cluster.Fabric.Sent, static sent => sent.Request is not PeerRequest.Votes);
+        });
+
+    [Fact]
+    public void A_large_record_of_other_owners_is_read_by_itself() => TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            var (large, small) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 3));
+            await cluster.PutAsync(1, large, new string('x', 10_000));
+            await ForgetCostsAsync(cluster);
+            Assert.Equal("[10001 1]", await cluster.ExecAsync(0, $"append {large} y", $"incr {small}"));
+            var single = cluster.Fabric.Sent.Select(static sent => sent.Request).OfType<PeerRequest.ReadContainer>();
+            Assert.Equal([large], single.Select(static read => read.Key).Distinct());
+        });
+
+    [Theory]
+    [InlineData(0, 0)] // the hub's own copy is stale, and it saves the read
+    [InlineData(1, 1)] // the hub is no owner
+    [InlineData(1, 2)]
+    [InlineData(1, 3)]
+    public void A_transaction_sees_a_write_that_one_owner_has_missed(int first, int stale) =>
+        TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            var (a, b) = (cluster.KeyOf(first, first + 1, first + 2), cluster.KeyOf(first + 1, first, first + 2));
+            await cluster.ExecAsync(0, $"incr {a}", $"incr {b}");
+            await cluster.PassAsync(1000);
+            cluster.Nodes[stale].Store.Rule = static _ => StoreWrite.Overloaded;
+            var options = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
+            Assert.IsType<WriteOutcome.Done>(await cluster[stale == 2 ? 1 : 2].PutAsync(b, TestCluster.Value("100"), options));
+            await cluster.PassAsync(5);
+            cluster.Nodes[stale].Store.Rule = static _ => StoreWrite.Done;
+            Assert.Equal("[2 101]", await cluster.ExecAsync(0, $"incr {a}", $"incr {b}"));
+        });
+
+    [Fact]
+    public void A_round_asks_each_lender_once_for_all_slots_that_its_jobs_name() => TestCluster.Run(Three, async cluster =>
+        {
+            await cluster.ExecAsync(1, [.. Enumerable.Range(0, 20).Select(static index => $"incr key{index}")]);
+            Assert.Equal(2, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Votes { Kind: VoteKind.Lend }));
+        });
+
+    // Writes that wait together share a sync, as on a real disk. Returns true if they need one.
+    private static bool SyncWaitingWrites(TestNode node)
+    {
+        var syncs = node.Store.Asked.Exists(static asked => asked.Durability == Durability.Fsync);
+        node.Store.Asked.Clear();
+        node.Store.ReleaseWrites();
+        node.Store.HoldWrites();
+        return syncs;
+    }
+
+    private static bool FetchesMany(PeerRequest request) =>
+        request is PeerRequest.Many many && many.Each.OfType<PeerRequest.ReadContainer>().Any();
+
+    private static async Task<string> EnqueueAsync(TestCluster cluster, int node, string prefix) =>
+        Asking.Text(
+            await cluster.Nodes[node].Engine.Commands.RunAsync(Words.Of("eval", Enqueue, 2, $"{prefix}id", $"{prefix}wait", prefix))
+        );
+
+    private static async Task WarmUpAsync(TestCluster cluster, int node, string prefix)
+    {
+        Assert.Equal("1", await EnqueueAsync(cluster, node, prefix));
+        await ForgetCostsAsync(cluster);
+    }
+
+    private static async Task ForgetCostsAsync(TestCluster cluster)
+    {
+        await cluster.PassAsync(1000);
+        cluster.Fabric.Sent.Clear();
+        cluster.Nodes.ForEach(static node => node.Store.Asked.Clear());
+    }
+}

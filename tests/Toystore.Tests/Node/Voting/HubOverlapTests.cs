@@ -1,0 +1,181 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Rounds;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>Rounds that run at the same time at the hub, which is node 0. Each of the keys a to f has a slot of its own.</summary>
+public sealed class HubOverlapTests
+{
+    private const string Spin = "for i = 1, 200000 do end ";
+
+    // Increments the keys that it names, and then those that it only gets as arguments.
+    private const string Increment = """
+        local sums = {}
+        for _, keys in ipairs({KEYS, ARGV}) do
+            for _, key in ipairs(keys) do sums[#sums + 1] = redis.call('incr', key) end
+        end
+        return sums
+        """;
+
+    private readonly TaskCompletionSource _threads = new(); // long scripts run once it is set
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 1)]
+    [InlineData(1, 2)]
+    public void A_long_script_holds_up_only_its_own_slots(int sender, int other) =>
+        Run(async cluster =>
+        {
+            var slow = await BeginLongAsync(cluster, sender, "a b");
+            var behind = EvalAsync(cluster, other, "b c");
+            await cluster.PassAsync(100);
+            Assert.Equal("[1 1 1]", await EvalAsync(cluster, other, "d e", "f"));
+            Assert.Equal("2", await cluster.AskAsync(other, "incr d"));
+            Assert.IsType<WriteOutcome.Done>(await cluster[other].UpdateAsync("e", new Update.Add(1)));
+            Assert.False(slow.IsCompleted || behind.IsCompleted);
+            _threads.SetResult();
+            Assert.Equal(("[1 1]", "[2 1]"), (await slow, await behind));
+        });
+
+    [Fact]
+    public void The_later_jobs_of_a_client_wait_for_its_long_script() =>
+        Run(async cluster =>
+        {
+            var client = new ClientState();
+            var slow = await BeginLongAsync(cluster, 1, "a b", "c", client);
+            var later = EvalAsync(cluster, 1, "c d", client: client);
+            await cluster.PassAsync(100);
+            _threads.SetResult();
+            Assert.Equal(("[1 1 1]", "[2 1]"), (await slow, await later));
+        });
+
+    [Fact]
+    public void Work_that_waits_for_one_slot_keeps_its_place_in_the_others() =>
+        Run(async cluster =>
+        {
+            _ = await BeginLongAsync(cluster, 0, "a b");
+            var first = EvalAsync(cluster, 1, "b c");
+            await cluster.PassAsync(20);
+            var second = EvalAsync(cluster, 2, "d e", "c");
+            await cluster.PassAsync(20);
+            _threads.SetResult();
+            Assert.Equal(("[2 1]", "[1 1 2]"), (await first, await second));
+        });
+
+    [Fact]
+    public void Scripts_that_find_a_slot_busy_wait_at_the_hub_and_then_share_a_proposal() =>
+        Run(async cluster =>
+        {
+            var slow = await BeginLongAsync(cluster, 0, "a b");
+            cluster.Fabric.Sent.Clear();
+            var first = EvalAsync(cluster, 1, "c d", "a");
+            await cluster.PassAsync(100);
+            var second = EvalAsync(cluster, 2, "e f", "a");
+            await cluster.PassAsync(100);
+            _threads.SetResult();
+            Assert.Equal(("[1 1]", "[1 1 2]", "[1 1 3]"), (await slow, await first, await second));
+            Assert.Equal(2, BatchesSent(cluster));
+            var votes = cluster.Fabric.Sent.SelectMany(static sent => (sent.Request as PeerRequest.Votes)?.Each ?? []);
+            Assert.Equal(2, votes.Select(static vote => vote.Vote.Open?.Name).Where(static name => name > 0).Distinct().Count());
+        });
+
+    [Fact]
+    public void Two_scripts_that_each_find_a_slot_of_the_other_run_one_after_the_other() =>
+        Run(async cluster =>
+        {
+            var first = await BeginLongAsync(cluster, 1, "a b", "c");
+            var second = await BeginLongAsync(cluster, 2, "c d", "a");
+            _threads.SetResult();
+            Assert.Equal(["[1 1 1]", "[2 1 2]"], (await Task.WhenAll(first, second)).Order());
+        });
+
+    [Fact]
+    public void A_slow_batch_keeps_its_receipt_while_others_pass_it() =>
+        Run(async cluster =>
+        {
+            cluster.Link(1, 0).Rule = static request => request is PeerRequest.ToLeader ? Passage.LoseReply : Passage.Deliver;
+            var lost = EvalAsync(cluster, 1, "a b");
+            await cluster.PassAsync(1000);
+            cluster.Heal();
+            var sameSlot = EvalAsync(cluster, 1, "a c");
+            Assert.Equal("[1 1]", await EvalAsync(cluster, 1, "d e"));
+            Assert.False(lost.IsCompleted);
+            Assert.Equal(("[1 1]", "[2 1]"), (await lost, await sameSlot));
+        });
+
+    [Fact]
+    public void A_snapshot_that_begins_during_a_script_gets_the_image_of_a_key_that_the_script_finds_later() =>
+        Run(async cluster =>
+        {
+            var (commands, slot) = (cluster.Nodes[2].Engine.Commands, Slot.Of((Key)"c"));
+            var slow = await BeginLongAsync(cluster, 1, "a b", "c");
+            var id = Assert.IsType<Reply.Integer>(await commands.UseSnapshotAsync(slot, SnapshotJobs.ToBegin())).Value;
+            _threads.SetResult();
+            Assert.Equal("[1 1 1]", await slow);
+            var images = SnapshotJobs.RecordsOf(await commands.UseSnapshotAsync(slot, SnapshotJobs.ToReadRecords(id, null, null, 1000)));
+            Assert.Equal("0"u8.ToArray(), Assert.Single(images!.Images).Container.LastWrite!.Value.ToArray());
+        });
+
+    [Theory]
+    [InlineData("a new", "")]
+    [InlineData("a b", "new")]
+    public void A_script_that_has_waited_long_for_a_loan_is_sent_again_with_all_its_time(string named, string found) =>
+        Run(async cluster =>
+        {
+            cluster.Fabric.Sent.Clear();
+            cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
+            var script = EvalAsync(cluster, 1, named, found);
+            await cluster.PassAsync(600);
+            cluster.Nodes.ForEach(static node => node.Store.ReleaseWrites());
+            Assert.Equal(found.Length == 0 ? "[1 1]" : "[1 1 1]", await script);
+            Assert.Equal(2, BatchesSent(cluster));
+        });
+
+    private static int BatchesSent(TestCluster cluster) => cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ToLeader);
+
+    private static async Task<Task<string>> BeginLongAsync(
+        TestCluster cluster,
+        int node,
+        string named,
+        string found = "",
+        ClientState? client = null
+    )
+    {
+        var script = EvalAsync(cluster, node, named, found, client, Spin + Increment);
+        await cluster.PassAsync(20);
+        return script;
+    }
+
+    private static async Task<string> EvalAsync(
+        TestCluster cluster,
+        int node,
+        string named,
+        string found = "",
+        ClientState? client = null,
+        string source = Increment
+    )
+    {
+        string[] words = ["eval", source, $"{named.Split(' ').Length}", .. $"{named} {found}".TrimEnd().Split(' ')];
+        return Asking.Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([Words.Of(words).Kept()]) { Client = client }));
+    }
+
+    private void Run(Func<TestCluster, Task> scenario) =>
+        TestCluster.Run(VotingWorld.Five with { Members = 3, Seams = seams => seams with { RunAside = RunAsideAsync } }, async cluster =>
+        {
+            await cluster.ExecAsync(0, [.. "abcdef".Select(static key => $"incrby {key} 0")]);
+            await cluster.PassAsync(1000);
+            await scenario(cluster);
+        });
+
+    private async Task RunAsideAsync(Action action)
+    {
+        await _threads.Task;
+        action();
+    }
+}
