@@ -149,6 +149,19 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if a request may change keys.</summary>
     public bool Writes(Words request) => IsWrite && OnlyReads?.Invoke(request) != true;
 
+    /// <summary>True if a request may wait for elements, or has an invalid timeout, which the wait reports.</summary>
+    public bool Waits(Words request)
+    {
+        try
+        {
+            return WaitsFor?.Invoke(request) is not null;
+        }
+        catch (CommandException)
+        {
+            return true;
+        }
+    }
+
     /// <summary>Returns the indexes of the keys in a request that has a valid number of words.</summary>
     public KeyPlaces KeysOf(Words request) =>
         FindKeys is { } find ? KeyPlaces.Of([.. find(request)]) : KeyPlaces.Of(KeyFirst, KeyLast, KeyStep, request.Count);

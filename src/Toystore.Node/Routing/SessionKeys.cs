@@ -10,8 +10,21 @@ namespace Toystore.Node.Routing;
 /// <summary>Returns the router of a node's commands; null, with the error to reply, if it takes none now.</summary>
 internal delegate CommandRouter? FindCommands(bool writes, out Reply? problem);
 
+/// <summary>The paths on which a command about keys runs.</summary>
+internal enum CommandPath
+{
+    /// <summary>Through any owner, by <see cref="StoreCommand.RunAnywhereAsync"/>.</summary>
+    AnyOwner,
+
+    /// <summary>As a job for the leader of its slot.</summary>
+    Leader,
+
+    /// <summary>As a job that is run again until it finds elements.</summary>
+    Waiting,
+}
+
 /// <summary>
-/// The keys of the cluster as one Redis client uses them. There are two paths (<see cref="GoesToLeader"/>). Plain reads and writes of
+/// The keys of the cluster as one Redis client uses them. <see cref="PathOf"/> chooses the path. Plain reads and writes of
 /// strings go through any owner, and on to the leader only if they meet a collection. Everything else is a job for the leader.
 /// </summary>
 internal sealed class SessionKeys(ClientState client, IToystore store, FindCommands findCommands, int valueBytesMax, TimeProvider time)
@@ -32,53 +45,32 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     public int Level => findCommands(writes: false, out _)?.Level ?? ClusterLevel.Newest;
 
     /// <summary>
-    /// True if a request is a job for the leader of its slot; false if <see cref="StoreCommand.RunAnywhereAsync"/> runs it on these keys.
-    /// <paramref name="followsJobs"/>: true if it would have to wait for earlier jobs of the client, unless it is one itself.
+    /// Chooses the path of a request, for Redis connections, HTTP and .NET callers alike. <paramref name="followsJobs"/>: true if the
+    /// request would have to wait for earlier jobs of the client, unless it is a job itself.
     /// </summary>
-    public bool GoesToLeader(StoreCommand command, Words request, bool followsJobs = false)
-    {
-        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job.
-        if (command.RunAnywhereAsync is null || client.ReadsWatched(command, request) || command.NeedsLeader?.Invoke(request) == true)
-        {
-            return true;
-        }
-
-        if (command.IsAtomicAcrossSlots && findCommands(writes: true, out _) is { HasHub: true })
-        {
-            return true;
-        }
-
-        // Jobs have the cluster's quorums. With others, an atomic operation reaches the leader as an update.
-        if (client is not { R: null, W: null })
-        {
-            return false;
-        }
-
-        if (!command.IsWrite)
-        {
-            return followsJobs;
-        }
-
-        // DEL of a collection would end at the leader anyway, once its owners have said what it is.
-        return command.KeyFirst == 1
-            && (command.KeyLast == 1 || request.Count == 2)
-            && request.TryKey(1, out var key)
-            && findCommands(writes: true, out _) is { } commands
-            && (followsJobs || !command.IsPlain(request) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
-    }
+    public CommandPath PathOf(StoreCommand command, Words request, bool followsJobs = false) =>
+        command.Waits(request) ? CommandPath.Waiting
+        : GoesToLeader(command, request, followsJobs) ? CommandPath.Leader
+        : CommandPath.AnyOwner;
 
     /// <summary>Runs a command as a job.</summary>
     public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
 
-    /// <summary>Runs a command on the path that it needs, without waiting for elements, and returns its whole reply.</summary>
-    public async ValueTask<Reply> DispatchAsync(Words request, bool isRequest = true)
+    /// <summary>Runs a command on its path, and returns its whole reply.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="isRequest">False for a part of a request that has been counted.</param>
+    /// <param name="waitAsync">Runs a request that waits for elements; null to run it only once.</param>
+    public async ValueTask<Reply> DispatchAsync(Words request, bool isRequest = true, Func<Words, ValueTask<Reply>>? waitAsync = null)
     {
         try
         {
             var command = Job.CommandOf(request);
-            var reply = await (
-                GoesToLeader(command, request) ? RunAsync(new Job([request.Kept()]), isRequest) : command.RunAnywhereAsync!(this, request)
-            );
+            var reply = PathOf(command, request) switch
+            {
+                CommandPath.AnyOwner => await command.RunAnywhereAsync!(this, request),
+                CommandPath.Waiting when waitAsync is not null => await waitAsync(request),
+                _ => await RunAsync(new Job([request.Kept()]), isRequest),
+            };
             return reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
         }
         catch (CommandException wrong)
@@ -203,6 +195,38 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
 
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");
+
+    private bool GoesToLeader(StoreCommand command, Words request, bool followsJobs)
+    {
+        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job.
+        if (command.RunAnywhereAsync is null || client.ReadsWatched(command, request) || command.NeedsLeader?.Invoke(request) == true)
+        {
+            return true;
+        }
+
+        if (command.IsAtomicAcrossSlots && findCommands(writes: true, out _) is { HasHub: true })
+        {
+            return true;
+        }
+
+        // Jobs have the cluster's quorums. With others, an atomic operation reaches the leader as an update.
+        if (client is not { R: null, W: null })
+        {
+            return false;
+        }
+
+        if (!command.IsWrite)
+        {
+            return followsJobs;
+        }
+
+        // DEL of a collection would end at the leader anyway, once its owners have said what it is.
+        return command.KeyFirst == 1
+            && (command.KeyLast == 1 || request.Count == 2)
+            && request.TryKey(1, out var key)
+            && findCommands(writes: true, out _) is { } commands
+            && (followsJobs || !command.IsPlain(request) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
+    }
 
     // A transaction of nothing but reads and writes that merge goes on in a partition, as a pipeline of its commands.
     private async ValueTask<Reply> SplitIfRefusedAsync(Job job, ValueTask<Reply> running)

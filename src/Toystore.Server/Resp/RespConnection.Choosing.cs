@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 
@@ -43,19 +44,20 @@ internal sealed partial class RespConnection
             return (null, unlogged);
         }
 
-        return (
-            command is null ? null
-            : Waits(command, request) ? command.Waiting
-            : command.Queued is { } queued
-            && session.Keys.GoesToLeader(
-                command.Store!,
-                request,
-                NeedsOwnRound(command) ? command.Writes : _claims.IsSparedBy(queued, command, request)
-            )
-                ? queued
-            : command,
-            problem
-        );
+        return (command is { Store: { } store } ? FormOf(command, store, request) : command, problem);
+    }
+
+    // Returns the form of a command that takes the request's path.
+    private Command FormOf(Command command, StoreCommand store, RespRequest request)
+    {
+        var followsJobs =
+            command.Queued is { } queued && (NeedsOwnRound(command) ? command.Writes : _claims.IsSparedBy(queued, command, request));
+        return session.Keys.PathOf(store, request, followsJobs) switch
+        {
+            CommandPath.Waiting => command.Waiting!,
+            CommandPath.Leader => command.Queued ?? command,
+            _ => command,
+        };
     }
 
     // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.
@@ -75,18 +77,5 @@ internal sealed partial class RespConnection
         }
 
         return open?.Refuse(refusal) ?? refusal;
-    }
-
-    // A wrong timeout is left to the form that waits, which has the error for it.
-    private static bool Waits(Command command, RespRequest request)
-    {
-        try
-        {
-            return command.Waiting is not null && command.Store!.WaitsFor!(request) is not null;
-        }
-        catch (CommandException)
-        {
-            return true;
-        }
     }
 }
