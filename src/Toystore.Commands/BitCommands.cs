@@ -19,10 +19,11 @@ internal static class BitCommands
                 PadsTo = static request => request.TryInteger(2, out var offset) ? offset / 8 : 0,
             },
             Reads("getbit", 3, Get),
-            Reads("bitcount", -2, Count),
-            Reads("bitpos", -3, Position),
+            Reads("bitcount", -2, Count).Scans(),
+            Reads("bitpos", -3, Position).Scans(),
             Merges("bitop", -4, Combine) with
             {
+                Cost = CommandCosts.WholeKeys,
                 Events = EventRule.Named("set"),
                 MayGrow = true,
                 KeyFirst = 2,

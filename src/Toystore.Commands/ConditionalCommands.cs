@@ -16,8 +16,11 @@ internal static class ConditionalCommands
                         )
                         .Announces("del"),
                     Reads("digest", 2, static (keys, request) =>
-                        keys.String(request.Key(1)) is { } value ? Reply.Of(ValueCondition.DigestOf(value.Bytes.Span)) : Reply.Null.Instance
-                    ),
+                            keys.String(request.Key(1)) is { } value
+                                ? Reply.Of(ValueCondition.DigestOf(value.Bytes.Span))
+                                : Reply.Null.Instance
+                        )
+                        .Scans(),
                     Atomic("msetex", -4, SetMany) with
                     {
                         Events = EventRule.Named("set"),

@@ -33,11 +33,12 @@ internal sealed class GeoSearch
 
     public static IEnumerable<StoreCommand> All =>
         [
-            Reads("geosearch", -7, static (keys, request) => new GeoSearch(keys, request, 1).Run(keys, Form.Search, 2)),
+            Reads("geosearch", -7, static (keys, request) => new GeoSearch(keys, request, 1).Run(keys, Form.Search, 2)).Scans(),
             Merges("geosearchstore", -8, static (keys, request) =>
                 new GeoSearch(keys, request, 2) { _target = 1 }.Run(keys, Form.SearchAndStore, 3)
             ) with
             {
+                Cost = CommandCosts.WholeKeys,
                 MayGrow = true,
                 KeyLast = 2,
             },
@@ -50,9 +51,10 @@ internal sealed class GeoSearch
         var options = isFromMember ? 5 : 6;
         return
         [
-            Reads($"{name}_ro", -options, (keys, request) => Run(keys, request, Form.RadiusReadOnly)),
+            Reads($"{name}_ro", -options, (keys, request) => Run(keys, request, Form.RadiusReadOnly)).Scans(),
             Merges(name, -options, (keys, request) => Run(keys, request, Form.Radius)) with
             {
+                Cost = CommandCosts.WholeKeys,
                 Events = EventRule.Named("georadiusstore"),
                 MayGrow = true,
                 OnlyReads = request => TargetOf(request, options) is null,

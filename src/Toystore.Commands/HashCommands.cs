@@ -23,7 +23,8 @@ internal static class HashCommands
             Reads("hkeys", 2, static (keys, request) => Reply.Of(SetCommands.Names(Find(keys, request)?.All))),
             Reads("hvals", 2, static (keys, request) => ListCommands.Values(Find(keys, request)?.All ?? [])),
             Reads("hrandfield", -2, Draw),
-            Reads("hscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Hash, NamesAndValues)),
+            Reads("hscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Hash, NamesAndValues))
+                .Costs(CommandCosts.OnePage),
         ];
 
     /// <summary>Returns the names and the values of elements, in turn.</summary>

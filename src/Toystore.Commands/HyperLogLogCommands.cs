@@ -11,15 +11,17 @@ internal static class HyperLogLogCommands
 {
     public static IEnumerable<StoreCommand> All =>
         [
-            Atomic("pfadd", -2, Add).Grows(),
+            Atomic("pfadd", -2, Add).Scans().Grows(),
             Atomic("pfmerge", -2, Merge) with
             {
+                Cost = CommandCosts.WholeKeys,
                 Events = EventRule.Named("pfadd"),
                 MayGrow = true,
                 KeyLast = -1,
             },
             Reads("pfcount", -2, Count) with
             {
+                Cost = CommandCosts.WholeKeys,
                 KeyLast = -1,
             },
         ];

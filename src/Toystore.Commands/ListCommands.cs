@@ -16,8 +16,8 @@ internal static class ListCommands
                 .Announces("rpush")
                 .Grows(),
             Merges("lset", 4, Set).Grows(),
-            Merges("linsert", 5, Insert).Grows(),
-            Merges("lrem", 4, Remove),
+            Merges("linsert", 5, Insert).Scans().Grows(),
+            Merges("lrem", 4, Remove).Scans(),
             Merges("ltrim", 4, Trim),
             Atomic("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
             Atomic("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
@@ -39,7 +39,7 @@ internal static class ListCommands
                 Reply.OrNull(Find(keys, request) is { } list ? At(list, request.Integer(2))?.Value : null)
             ),
             Reads("lrange", 4, Range),
-            Reads("lpos", -3, Positions),
+            Reads("lpos", -3, Positions).Scans(),
         ];
 
     /// <summary>Returns the values of elements.</summary>

@@ -89,8 +89,14 @@ internal static class NodeCommands
                         Reads("time", 1, static (keys, _) => TimeOf(keys.Now)),
                         Reads("ping", -1, static (_, request) => request.Count > 1 ? new Reply.Bulk(request[1]) : new Reply.Simple("PONG")),
                         Reads("echo", 2, static (_, request) => new Reply.Bulk(request[1])),
-                        Reads("publish", 3, static (keys, request) => Publish(keys, request, isSharded: false)),
-                        Reads("spublish", 3, static (keys, request) => Publish(keys, request, isSharded: true)),
+                        Reads("publish", 3, static (keys, request) => Publish(keys, request, isSharded: false)) with
+                        {
+                            Publishes = true,
+                        },
+                        Reads("spublish", 3, static (keys, request) => Publish(keys, request, isSharded: true)) with
+                        {
+                            Publishes = true,
+                        },
                     ]
             ).Select(command => command with { Users = CommandUsers.Scripts, KeyFirst = 0, KeyLast = 0 }),
         ];

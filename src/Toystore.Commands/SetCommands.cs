@@ -26,9 +26,10 @@ internal static class SetCommands
             Reads("scard", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Count ?? 0)),
             Reads("smembers", 2, static (keys, request) => Members(Find(keys, request)?.All ?? [])),
             Reads("srandmember", -2, Draw),
-            Reads("sscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Set, Names)),
+            Reads("sscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Set, Names)).Costs(CommandCosts.OnePage),
             Reads("sintercard", -3, CountCommon) with
             {
+                Cost = CommandCosts.WholeKeys,
                 KeyFirst = 0,
                 KeyLast = 0,
                 FindKeys = static request => request.CountedKeys(1),
@@ -136,12 +137,14 @@ internal static class SetCommands
         [
             Reads(name, -2, (keys, request) => Members([.. combine(keys, Sets(keys, request, 1, request.Count))])) with
             {
+                Cost = CommandCosts.WholeKeys,
                 KeyLast = -1,
             },
             Merges($"{name}store", -3, (keys, request) =>
                 Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))])
             ) with
             {
+                Cost = CommandCosts.WholeKeys,
                 MayGrow = true,
                 KeyLast = -1,
             },

@@ -15,10 +15,12 @@ internal static class SortCommand
         [
             Reads("sort_ro", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: false))) with
             {
+                Cost = CommandCosts.WholeKeys,
                 ReadsAnyKey = true,
             },
             Merges("sort", -2, static (keys, request) => Run(keys, request, Read(request, mayStore: true))) with
             {
+                Cost = CommandCosts.WholeKeys,
                 Events = EventRule.Named("sortstore"),
                 MayGrow = true,
                 ReadsAnyKey = true,

@@ -27,6 +27,7 @@ internal static class SortedSetAlgebra
     private static StoreCommand Reading(string name, Func<Keyspace, Words, Reply> run) =>
         Reads(name, -3, run) with
         {
+            Cost = CommandCosts.WholeKeys,
             KeyFirst = 0,
             KeyLast = 0,
             FindKeys = static request => request.CountedKeys(1),
@@ -39,6 +40,7 @@ internal static class SortedSetAlgebra
             Reading(name, Return),
             Merges($"{name}store", -4, Store) with
             {
+                Cost = CommandCosts.WholeKeys,
                 MayGrow = true,
                 FindKeys = static request => request.CountedKeys(2).Prepend(1),
             },

@@ -30,7 +30,8 @@ internal static class SortedSetCommands
             Reads("zrank", -3, static (keys, request) => Rank(keys, request, isReversed: false)),
             Reads("zrevrank", -3, static (keys, request) => Rank(keys, request, isReversed: true)),
             Reads("zrandmember", -2, Draw),
-            Reads("zscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.SortedSet, Scanned)),
+            Reads("zscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.SortedSet, Scanned))
+                .Costs(CommandCosts.OnePage),
             .. SortedSetRangeCommands.All,
             .. SortedSetAlgebra.All,
         ];

@@ -92,6 +92,12 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if the command may take more memory, which <c>COMMAND</c> shows as <c>denyoom</c>.</summary>
     public bool MayGrow { get; init; }
 
+    /// <summary>True if the command publishes a message, which a read-only script must not do.</summary>
+    public bool Publishes { get; init; }
+
+    /// <summary>The function that estimates the work which shows neither in the reply nor in the writes; null if it is small.</summary>
+    public Func<Keyspace, Words, long>? Cost { get; init; }
+
     /// <summary>The rule for its keyspace events; by default the event of its own name, if Redis has one.</summary>
     public EventRule Events { get; init; } = EventRule.OwnName;
 
@@ -136,6 +142,12 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
 
     /// <summary>Returns the command with <see cref="MayGrow"/> set.</summary>
     public StoreCommand Grows() => this with { MayGrow = true };
+
+    /// <summary>Returns the command with the <see cref="Cost"/> of looking at the whole content of its keys.</summary>
+    public StoreCommand Scans() => Costs(CommandCosts.WholeKeys);
+
+    /// <summary>Returns the command with a <see cref="Cost"/>.</summary>
+    public StoreCommand Costs(Func<Keyspace, Words, long> cost) => this with { Cost = cost };
 
     /// <summary>Returns the command with a keyspace event of another name than its own.</summary>
     public StoreCommand Announces(string name) => Announces(EventRule.Named(name));

@@ -10,7 +10,8 @@ internal static class SubsequenceCommand
 {
     private const long PairsMax = 1 << 27; // as in Redis with its default limits: two strings of 11 KB
 
-    public static IEnumerable<StoreCommand> All => [StoreCommand.Reads("lcs", -3, Compare) with { KeyLast = 2 }];
+    public static IEnumerable<StoreCommand> All =>
+        [StoreCommand.Reads("lcs", -3, Compare) with { Cost = CommandCosts.BytePairs, KeyLast = 2 }];
 
     private static Reply Compare(Keyspace keys, Words request)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Text;
 using Toystore.Commands.Scripts.Lua;
 using Toystore.Core.Access;
@@ -14,7 +13,6 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
 {
     private const int CommandSteps = 100;
     private const int WordSteps = 20;
-    private const int ElementSteps = 10;
     private const int ChangeBytes = 256;
     private const int BytesCopiedInStep = 16;
     private const int NameBytesMax = 32; // more than any command has
@@ -24,15 +22,6 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         "ERR Unknown Redis command called from script: Toystore does not support it in scripts; "
             + "docs/redis/scripts.md lists the supported commands"
     );
-
-    // Commands that may look at all of their keys' contents, and yet have a short reply and write little.
-    private static readonly FrozenSet<string> Scanning = (
-        "bitcount bitop bitpos digest georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore linsert lpos lrem "
-        + "pfadd pfcount pfmerge sdiff sdiffstore sinter sintercard sinterstore sort sort_ro sunion sunionstore xinfo xpending zdiff "
-        + "zdiffstore zinter zintercard zinterstore zunion zunionstore"
-    )
-        .Split(' ')
-        .ToFrozenSet(StringComparer.Ordinal);
 
     private readonly int _changesBefore = keys.Journal.Count;
     private int _database;
@@ -84,7 +73,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
                     "ERR Wrong number of args calling Redis command from script"
                 ),
                 { Users: CommandUsers.Clients } => new Reply.Error("ERR This Redis command is not allowed from script"),
-                { IsWrite: true } or { Name: "publish" or "spublish" } when !mayWrite => new Reply.Error(
+                { IsWrite: true } or { Publishes: true } when !mayWrite => new Reply.Error(
                     "ERR Write commands are not allowed from read-only scripts."
                 ),
                 var command => RunAndPay(command, new WordList(words) { Database = _database }),
@@ -148,7 +137,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         }
 
         var mark = keys.Journal.Count;
-        Budget.Spend(StepsOf(command, request));
+        Budget.Spend(command.Cost?.Invoke(keys, request) ?? 0);
         var reply = keys.Run(request);
         _database = command.Name == "select" && reply == Reply.Ok ? (int)request.Integer(1) : _database;
         Budget.Limit(keys.HasGuessed ? StepsOfGuess * keys.GuessesMax : long.MaxValue);
@@ -174,35 +163,6 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
 
         return reply;
     }
-
-    // Returns an estimate of the work that shows neither in the reply nor in the journal.
-    private long StepsOf(StoreCommand command, WordList request) =>
-        command.Name switch
-        {
-            "lcs" => ContentsOf(command, request).Aggregate(1L, static (pairs, content) => pairs * BytesOf(content)),
-            "hscan" or "sscan" or "zscan" => ElementSteps
-                * Math.Min(
-                    ContentsOf(command, request).Sum(CountOf),
-                    Enumerable
-                        .Range(3, request.Count - 3)
-                        .Max(index => request.TryInteger(index, out var count) ? Math.Max(0, count) : (long?)0)
-                        ?? 0
-                ),
-            "xpending" when request.Count > 3 && !request.Is(3, "IDLE"u8) => 0,
-            var name when Scanning.Contains(name) => ContentsOf(command, request)
-                .Sum(static content => (ElementSteps * CountOf(content)) + (BytesOf(content) / 4)),
-            _ => 0,
-        };
-
-    private IEnumerable<KeyContent> ContentsOf(StoreCommand command, WordList request)
-    {
-        foreach (var index in command.KeysOf(request))
-        {
-            yield return request.TryKey(index, out var key) ? keys.IfOpen(key)?.Content ?? default : default;
-        }
-    }
-
-    private static long CountOf(KeyContent content) => content.Collection?.Count ?? 0;
 
     private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
 }

@@ -6,12 +6,14 @@ internal static class DescribeCommand
     private const int ListedDefault = 10;
 
     public static StoreCommand Command =>
-        Subcommand.Parent(
-            "xinfo",
-            new Subcommand("stream", -3, "key [FULL [COUNT count]]", DescribeStream),
-            new Subcommand("groups", 3, "key", DescribeGroups),
-            new Subcommand("consumers", 4, "key group", DescribeConsumers)
-        );
+        Subcommand
+            .Parent(
+                "xinfo",
+                new Subcommand("stream", -3, "key [FULL [COUNT count]]", DescribeStream),
+                new Subcommand("groups", 3, "key", DescribeGroups),
+                new Subcommand("consumers", 4, "key group", DescribeConsumers)
+            )
+            .Scans();
 
     private static StoredStream StreamOf(Keyspace keys, Words request) =>
         StoredStream.Find(keys, request.Key(2)) ?? throw new CommandException(Errors.NoSuchKey);

@@ -15,7 +15,8 @@ internal static class PendingCommands
             Atomic("xack", -4, Acknowledge),
             Atomic("xclaim", -6, Claim),
             Atomic("xautoclaim", -6, ClaimIdle),
-            Reads("xpending", -3, static (keys, request) => request.Count == 3 ? Summarize(GroupOf(keys, request)) : List(keys, request)),
+            Reads("xpending", -3, static (keys, request) => request.Count == 3 ? Summarize(GroupOf(keys, request)) : List(keys, request))
+                .Costs(static (keys, request) => request.Count == 3 || request.Is(3, "IDLE"u8) ? CommandCosts.WholeKeys(keys, request) : 0),
         ];
 
     private static ConsumerGroup? Find(Keyspace keys, Words request) =>

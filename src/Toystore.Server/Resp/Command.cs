@@ -16,7 +16,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     public Right Right { get; } = Rights.Of(Name is "post" or "host:" ? "quit" : Name);
 
     /// <summary>True if the command runs a script, whose commands need rights of their own.</summary>
-    public bool IsScript { get; } = Name.StartsWith("eval", StringComparison.Ordinal);
+    public bool IsScript => Store is { IsScript: true };
 
     /// <summary>True if the command changes keys.</summary>
     public bool Writes { get; init; }
