@@ -22,7 +22,7 @@ public sealed partial class ToystoreNode
         {
             var request = SingleKeyCommands.RequestOf(command);
             var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
-            var reply = await (request.Command!.WaitsFor is null ? keys.DispatchAsync(request) : WaitAsync(request, cancellationToken));
+            var reply = await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
             return SingleKeyCommands.OutcomeOf(reply);
         }
         catch (CommandException problem)

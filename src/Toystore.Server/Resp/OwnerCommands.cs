@@ -68,7 +68,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         try
         {
             var words = (translate?.Invoke(request) ?? request).Kept();
-            var user = store.Name is "eval" or "eval_ro" ? session.Caller.UserOfScripts() : null;
+            var user = store.IsScript ? session.Caller.UserOfScripts() : null;
             return session.Keys.RunAsync(
                 new Job([words])
                 {
