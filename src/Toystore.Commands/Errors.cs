@@ -22,6 +22,8 @@ internal static class Errors
     public static readonly Reply NotPositive = new Reply.Error("ERR value is out of range, must be positive");
     public static readonly Reply ReservedKey = new Reply.Error($"ERR {ElementKeys.Reserved}");
     public static readonly Reply BadKey = new Reply.Error("ERR a key of Toystore has 1 to 4096 bytes");
+    public static readonly Reply NotForScripts = new Reply.Error("ERR This Redis command is not allowed from script");
+    public static readonly Reply ArityInScript = new Reply.Error("ERR Wrong number of args calling Redis command from script");
     public static readonly Reply Overloaded = Of(ErrorCause.Busy, "The node is overloaded; try again in a moment.");
 
     public static Reply Listening(string command) =>

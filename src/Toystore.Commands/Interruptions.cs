@@ -9,6 +9,16 @@ internal sealed class KeysNeededException(IReadOnlyList<Key> keys) : Exception("
     public IReadOnlyList<Key> Keys => keys;
 }
 
+/// <summary>The end of a run that lacks the result of a query. It is undone, and run again with that result.</summary>
+internal sealed class QueryNeededException(Query query, QueryResults results) : Exception("A command needs the result of a query.")
+{
+    /// <summary>The query.</summary>
+    public Query Query => query;
+
+    /// <summary>The results of the job so far, which its next run has to get.</summary>
+    public QueryResults Results => results;
+}
+
 /// <summary>The end of a run that needs a large collection in an order. It is undone, and run again once that has been made.</summary>
 internal sealed class OrderNeededException(OpenKey key, IComparer<Element> order) : Exception("A command needs a collection sorted.")
 {

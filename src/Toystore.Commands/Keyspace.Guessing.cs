@@ -23,6 +23,9 @@ internal sealed partial class Keyspace
     /// </summary>
     public int GuessesMax { get; private set; }
 
+    /// <summary>True if the present job may use keys of any slot, as at the hub.</summary>
+    public bool SpansSlots { get; set; }
+
     /// <summary>True if the present run rests on a guess, and will be undone.</summary>
     public bool HasGuessed => _guessed is { Count: > 0 };
 
@@ -46,7 +49,7 @@ internal sealed partial class Keyspace
                 return reply;
             }
         }
-        catch (Exception end) when (guessed.Count > 0 && end is CommandException or KeysNeededException)
+        catch (Exception end) when (guessed.Count > 0 && end is CommandException or KeysNeededException or QueryNeededException)
         {
             // The end may follow from a guess. If it does not, the next run comes to it again.
         }
@@ -77,8 +80,8 @@ internal sealed partial class Keyspace
         }
     }
 
-    // Opens keys as absent, or ends the run. Asking for a key of another slot, or for a reserved one, fails a script: no guess may lead
-    // to that.
+    // Opens keys as absent, or ends the run. A reserved key fails a script, and a key of another slot fails it or sends it to the hub. No
+    // guess may lead to that.
     private void Guess(Key[] missing)
     {
         if (_guessed is [])
@@ -91,7 +94,7 @@ internal sealed partial class Keyspace
         if (
             _guessed is null
             || _guessed.Count + missing.Length > GuessesMax
-            || !Array.TrueForAll(missing, key => Slot.Of(key) == slot && !ElementKeys.Has(key.Span))
+            || !Array.TrueForAll(missing, key => (SpansSlots || Slot.Of(key) == slot) && !ElementKeys.Has(key.Span))
         )
         {
             throw new KeysNeededException(missing);

@@ -23,6 +23,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     private List<ScriptRefusal>? _refusals;
     private ulong? _seed;
     private NodeRandom? _draws;
+    private QueryResults? _results;
 
     /// <summary>The moment at which all commands run.</summary>
     public DateTimeOffset Now { get; set; } = now;
@@ -38,6 +39,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     /// <summary>The source of the chance that shows in replies (see <see cref="BeginJob"/>).</summary>
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
+
+    /// <summary>A random number that is the same in every run of the present job.</summary>
+    public ulong Seed => _seed ?? 0;
+
+    /// <summary>The results of the present job's queries.</summary>
+    public QueryResults Results => _results ??= new QueryResults(limits.ReplyBytesMax);
 
     /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
     public (long Timestamp, TimeProvider Time)? Until { get; set; }
@@ -80,6 +87,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public void Open(OpenKey key)
     {
         _open[key.Key] = key;
+        _results?.NoteOpened(key.Key);
         key.Keyspace = this;
         key.Content.Collection?.OpenAs = key;
     }
@@ -108,6 +116,13 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <param name="isBrief">See <see cref="IsBrief"/>.</param>
     public void BeginJob(ulong seed, bool isBrief = false) =>
         (_seed, _draws, HasTurnedAtomic, IsBrief, BriefScriptSteps, Lookups) = (seed, null, false, isBrief, BriefScriptStepsMax, default);
+
+    /// <summary>Gives the next run the results of its job's earlier runs; null if there are none, or the run has ended.</summary>
+    public void UseResults(QueryResults? results)
+    {
+        _results = results;
+        results?.BeginRun(_open.Keys);
+    }
 
     /// <summary>Takes a key back that no command has changed.</summary>
     public void Close(Key key) => _open.Remove(key);

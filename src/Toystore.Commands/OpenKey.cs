@@ -13,6 +13,9 @@ internal class OpenKey(Key key, KeyContent found)
     /// <summary>The content before any command has run. The elements of its collection have changed with the commands.</summary>
     public KeyContent Found { get; } = found;
 
+    /// <summary>True if the key existed before any command had run.</summary>
+    public bool HasExisted { get; } = found.Type != KeyType.None;
+
     /// <summary>The content after the commands that have run.</summary>
     public KeyContent Content { get; set; } = found;
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.IO.Hashing;
+using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 
@@ -38,13 +40,26 @@ internal readonly record struct ScanCursor(ulong Number)
     public static ScanCursor Parse(ReadOnlySpan<byte> text) =>
         ulong.TryParse(text, out var number) ? new ScanCursor(number) : throw new CommandException("ERR invalid cursor");
 
+    /// <summary>Returns the position of a key. Positions follow the order in which stores list their keys.</summary>
+    public static ulong PositionOf(Key key) => PositionOf(Slot.Of(key), new KeyHash(XxHash3.HashToUInt64(key.Span)));
+
+    /// <summary>Returns the first position that shares its short cursor with this one.</summary>
+    public static ulong PageStartOf(ulong position) => default(ScanCursor).At(position).Position;
+
+    /// <summary>Returns the cursor, in the form of this one, of a position at or after <see cref="Position"/>.</summary>
+    public ScanCursor At(ulong position) => new(position >> DroppedBits);
+
+    /// <summary>Returns the cursor, in the form of this one, of a key at or after <see cref="Position"/>.</summary>
+    public ScanCursor Of(Key key) => At(PositionOf(key));
+
     /// <summary>Returns the cursor, in the form of this one, of an element at or after <see cref="Position"/>.</summary>
     public ScanCursor Of(Element element) => new(element.Cursor >> DroppedBits);
 
     /// <summary>Returns the cursor, in the form of this one, of a key at or after <see cref="Position"/>.</summary>
-    public ScanCursor Of(Slot slot, KeyHash hash) =>
-        new((((ulong)slot.Index << KeyHashBits) | (hash.Value >> (64 - KeyHashBits))) >> DroppedBits);
+    public ScanCursor Of(Slot slot, KeyHash hash) => At(PositionOf(slot, hash));
 
     /// <summary>Returns the reply of a scan that goes on at this cursor.</summary>
     public Reply ReplyWith(Reply page) => new Reply.Array([Reply.Of(Number.ToString(CultureInfo.InvariantCulture)), page]);
+
+    private static ulong PositionOf(Slot slot, KeyHash hash) => ((ulong)slot.Index << KeyHashBits) | (hash.Value >> (64 - KeyHashBits));
 }

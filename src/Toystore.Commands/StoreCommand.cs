@@ -92,6 +92,12 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if the command may take more memory, which <c>COMMAND</c> shows as <c>denyoom</c>.</summary>
     public bool MayGrow { get; init; }
 
+    /// <summary>True if the command goes through all keys of a database.</summary>
+    public bool ListsKeys { get; init; }
+
+    /// <summary>True if the audit log gets a line before the command takes effect.</summary>
+    public bool IsAudited { get; init; }
+
     /// <summary>True if the command publishes a message, which a read-only script must not do.</summary>
     public bool Publishes { get; init; }
 
@@ -194,7 +200,7 @@ internal enum CommandUsers
     /// <summary>Clients, but no scripts.</summary>
     Clients,
 
-    /// <summary>Scripts. Clients get a command of the same name from their door.</summary>
+    /// <summary>Scripts and transactions. Outside of these, the Redis endpoint has a command of the same name.</summary>
     Scripts,
 
     /// <summary>Nodes, for work of their own.</summary>

@@ -15,6 +15,8 @@ internal static class StoreCommands
                 .. In("string", ConditionalCommands.All),
                 .. KeyCommands.All,
                 .. DatabaseCommands.All,
+                .. ListingCommands.All,
+                .. ObjectCommands.All,
                 .. Rdb.DumpCommands.All,
                 .. In("hash", [.. HashCommands.All, .. FieldExpiryCommands.All]),
                 .. In("set", SetCommands.All),

@@ -44,6 +44,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on users may be limited to some databases.</summary>
     public const int OfDatabaseRights = 7;
 
+    /// <summary>The level from which a leader runs the listings, flushes, <c>OBJECT</c> and <c>MEMORY</c> of a transaction.</summary>
+    public const int OfListingJobs = 7;
+
     /// <summary>The newest level that this release knows.</summary>
     public const int Newest = 7;
 

@@ -3,6 +3,7 @@ using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
@@ -45,6 +46,14 @@ internal sealed class JobParts
             Streams = streams,
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
+            Lister = new KeyLister(parts, requests.Local, coordinator, requests.Counter),
+            AskServerAsync = (user, request) =>
+                seams.RedisServer()?.Invoke(user, request)
+                ?? new(new Reply.Error("ERR The node that runs the script needs a Redis endpoint to answer commands about the server.")),
+            AuditAsync = async (user, command) =>
+                seams.Access?.Audit is not { } log
+                || await log.KeepAsync(new AuditEntry(user ?? "?", "?", "script", command, "ordered"))
+                || !log.IsStrict,
             Publish = message =>
                 _ = publisher
                     .PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text)

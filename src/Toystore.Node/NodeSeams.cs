@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Toystore.Commands;
 using Toystore.Core.Agreement;
 using Toystore.Node.Access;
 using Toystore.Node.Changes;
@@ -109,6 +110,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>The sources of the scripts that clients may run by their digests.</summary>
     public ScriptSources Scripts { get; init; } = new();
+
+    /// <summary>Returns the function that answers a user's commands about the server; null if the node has no Redis endpoint.</summary>
+    public Func<Func<string?, WordList, ValueTask<Reply>>?> RedisServer { get; init; } = static () => null;
 
     /// <summary>Returns true while clients are asked to go elsewhere.</summary>
     public Func<bool> IsDraining { get; init; } = static () => false;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
@@ -163,6 +164,9 @@ public sealed partial class ToystoreNode
     /// <summary>The sources of the scripts that clients may run by their digests.</summary>
     internal ScriptSources Scripts { get; } = new();
 
+    /// <summary>The function that answers a user's commands about the server for scripts; null without a Redis endpoint.</summary>
+    internal Func<string?, WordList, ValueTask<Reply>>? RedisServer { get; set; }
+
     /// <summary>Passes these sources to the other members; null until the node is up.</summary>
     internal SharedScripts? SharedScripts => _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Scripts : null;
 
@@ -283,6 +287,7 @@ public sealed partial class ToystoreNode
                 Events = _events,
                 Listeners = Listeners,
                 Scripts = Scripts,
+                RedisServer = () => RedisServer,
                 IsDraining = () => IsDraining,
                 CannotWrite = () => WriteProblem is not null,
                 SentinelAddress = SentinelAddress,

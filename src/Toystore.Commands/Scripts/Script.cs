@@ -22,6 +22,9 @@ internal sealed record Script(string Digest, LuaFunction Main, bool? DeclaresWri
     private static readonly ConcurrentDictionary<LuaString, Script> Cache = new();
     private static long _cachedBytes;
 
+    /// <summary>True if the source has the name of a command that lists keys, as a string of its own.</summary>
+    public bool NamesListing { get; private init; }
+
     /// <summary>Returns the script of a source, which is compiled unless it was lately.</summary>
     /// <exception cref="CommandException">The source has a mistake.</exception>
     public static Script Of(ReadOnlyMemory<byte> source)
@@ -61,12 +64,28 @@ internal sealed record Script(string Digest, LuaFunction Main, bool? DeclaresWri
                 DigestOf(source.Span),
                 Parser.Compile(LuaString.Of(source[shebang..]), Chunk, ScriptGlobals.Table),
                 declaresWrites
-            );
+            )
+            {
+                NamesListing = HasListingName(source.Span),
+            };
         }
         catch (LuaException error)
         {
             throw new CommandException(ScriptReplies.Line($"ERR Error compiling script (new function): {error.Value.AsString}"));
         }
+    }
+
+    private static bool HasListingName(ReadOnlySpan<byte> source)
+    {
+        foreach (var between in source.SplitAny("'\""u8))
+        {
+            if (StoreCommands.Find(source[between]) is { ListsKeys: true })
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     // The other flags allow or forbid what does not exist here.

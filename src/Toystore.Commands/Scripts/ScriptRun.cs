@@ -1,4 +1,3 @@
-using System.Text;
 using Toystore.Commands.Scripts.Lua;
 using Toystore.Core.Access;
 
@@ -18,10 +17,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     private const int NameBytesMax = 32; // more than any command has
     private const long StepsOfGuess = 10_000; // a wrong guess may make a loop endless
 
-    private static readonly Reply NotHere = new Reply.Error(
-        "ERR Unknown Redis command called from script: Toystore does not support it in scripts; "
-            + "docs/redis/scripts.md lists the supported commands"
-    );
+    private static readonly Reply Unknown = new Reply.Error("ERR Unknown Redis command called from script");
 
     private readonly int _changesBefore = keys.Journal.Count;
     private int _database;
@@ -66,13 +62,11 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
             ? new Reply.Error("ERR Please specify at least one argument for this redis lib call")
             : StoreCommands.Find(words[0].Span) switch
             {
-                null when Rights.Find(Encoding.Latin1.GetString(words[0].Span[..Math.Min(words[0].Length, NameBytesMax)])) is not null =>
-                    NotHere,
-                null or { Users: CommandUsers.Nodes } => new Reply.Error("ERR Unknown Redis command called from script"),
-                var command when !command.Takes(words.Length) => new Reply.Error(
-                    "ERR Wrong number of args calling Redis command from script"
-                ),
-                { Users: CommandUsers.Clients } => new Reply.Error("ERR This Redis command is not allowed from script"),
+                null => AskServer(new WordList(words) { Database = _database }),
+                { Users: CommandUsers.Nodes } => Unknown,
+                var command when !command.Takes(words.Length) => Errors.ArityInScript,
+                { Users: CommandUsers.Clients } => Errors.NotForScripts,
+                { Users: CommandUsers.Scripts } command when command.KeyFirst >= words.Length => AskServer(new WordList(words)), // OBJECT HELP
                 { IsWrite: true } or { Publishes: true } when !mayWrite => new Reply.Error(
                     "ERR Write commands are not allowed from read-only scripts."
                 ),
@@ -113,19 +107,44 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         return table;
     }
 
+    // Runs a command that is not about keys. The table of rights has all commands of Redis.
+    private Reply AskServer(WordList request)
+    {
+        var command = request[0].Length <= NameBytesMax && !request.Word(0).Contains((byte)'|') ? Rights.Find(request.Text(0)) : null;
+        return command?.For(request) switch
+        {
+            null => Unknown,
+            { IsForScripts: false } => Errors.NotForScripts,
+            var right => Refusal(right, request, KeyPlaces.Of([])) ?? keys.Results.ReplyTo(request),
+        };
+    }
+
+    // Returns the error for a request that the script's user may not make; null if it is allowed.
+    private Reply.Error? Refusal(Right right, WordList request, KeyPlaces named)
+    {
+        if (keys.Permit is not { } permit)
+        {
+            return null;
+        }
+
+        var denial = permit.Judge(right, request, named);
+        denial = denial.IsThere ? denial : permit.JudgeUnnamed(right, request);
+        if (!denial.IsThere)
+        {
+            return null;
+        }
+
+        keys.NoteRefusal(right, denial, request);
+        return denial.ToScriptError(permit, right, request);
+    }
+
     // The journal keeps what a script has overwritten, so each change counts as memory. A string that is changed again and again, as by
     // SETBIT or APPEND, is kept once, and its copies count as work.
     private Reply RunAndPay(StoreCommand command, WordList request)
     {
-        if (keys.Permit is { } permit)
+        if (keys.Permit is not null && Refusal(Rights.Of(command.Name).For(request), request, command.KeysOf(request)) is { } refusal)
         {
-            var right = Rights.Of(command.Name).For(request);
-            var denial = permit.Judge(right, request, command.KeysOf(request));
-            if ((denial.IsThere ? denial : permit.JudgeUnnamed(right, request)) is { IsThere: true } refused)
-            {
-                keys.NoteRefusal(right, refused, request);
-                return refused.ToScriptError(permit, right, request);
-            }
+            return refusal;
         }
 
         // The steps of a command are an estimate, which may be far too low.
@@ -139,6 +158,11 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         var mark = keys.Journal.Count;
         Budget.Spend(command.Cost?.Invoke(keys, request) ?? 0);
         var reply = keys.Run(request);
+        if (command.IsAudited && reply is not Reply.Error)
+        {
+            keys.Results.RequireAudit(command.Name);
+        }
+
         _database = command.Name == "select" && reply == Reply.Ok ? (int)request.Integer(1) : _database;
         Budget.Limit(keys.HasGuessed ? StepsOfGuess * keys.GuessesMax : long.MaxValue);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);

@@ -32,6 +32,9 @@ internal sealed class Right(int index, string name, string[] categories)
     /// <summary>True if a request uses the selected database even when it names no key.</summary>
     public bool UsesDatabase { get; init; }
 
+    /// <summary>True if scripts may call the command.</summary>
+    public bool IsForScripts { get; init; }
+
     /// <summary>True if everybody has the right, also before logging in.</summary>
     public bool IsFree { get; init; }
 

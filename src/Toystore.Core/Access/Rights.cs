@@ -116,6 +116,14 @@ internal static class Rights
         R W: copy georadius georadiusbymember sort
         """;
 
+    // The commands with the flag noscript. It holds for all their subcommands except HELP.
+    private const string NotForScripts = """
+        noscript: acl auth bgrewriteaof bgsave client config debug discard eval eval_ro evalsha evalsha_ro exec failover fcall fcall_ro
+        noscript: function hello latency module monitor multi psubscribe psync punsubscribe quit replconf replicaof reset role save script
+        noscript: sentinel shutdown slaveof ssubscribe subscribe sunsubscribe sync unsubscribe unwatch watch
+        noscript: toy toy.consistency toy.del toy.get toy.put toy.siblings
+        """;
+
     /// <summary>All rights.</summary>
     public static readonly IReadOnlyList<Right> All = Read();
 
@@ -139,6 +147,7 @@ internal static class Rights
     private static List<Right> Read()
     {
         var uses = Rows(ByUses).ToDictionary(static row => row.Name, static row => Array.ConvertAll(row.Head, UseOf));
+        var notForScripts = Rows(NotForScripts).Select(static row => row.Name).ToHashSet();
         var all = Rows(ByCategories)
             .Select(
                 (row, index) =>
@@ -147,6 +156,8 @@ internal static class Rights
                         First = uses.GetValueOrDefault(row.Name)?[0] ?? KeyUse.Look,
                         Others = uses.GetValueOrDefault(row.Name)?[1] ?? KeyUse.Look,
                         IsFree = row.Name is "auth" or "hello" or "quit" or "reset",
+                        IsForScripts =
+                            row.Name.EndsWith("|help", StringComparison.Ordinal) || !notForScripts.Contains(row.Name.Split('|')[0]),
                         UsesDatabase =
                             row.Name is "dbsize" or "flushdb" or "keys" or "randomkey" or "scan"
                             || row.Name.StartsWith("eval", StringComparison.Ordinal),

@@ -26,7 +26,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>Copies of the keys of other slots that the command reads, as <see cref="NodeCommands.Dump"/> has given them.</summary>
     public IReadOnlyList<(Key Key, Reply Dump)> Foreign { get; init; } = [];
 
-    /// <summary>The user whose rights hold for the commands that the job's scripts call; null if these may do everything.</summary>
+    /// <summary>The user whose rights hold for the job's listings and scripts; null if these may do everything.</summary>
     public string? User { get; init; }
 
     /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>

@@ -19,7 +19,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, Pendin
     }
 
     /// <summary>Runs a job. <paramref name="isBrief"/>: true on a thread that serves sockets, where a long job is cut short.</summary>
-    public JobOutcome Run(Job job, ulong seed, bool isBrief)
+    public JobOutcome Run(Job job, ulong seed, bool isBrief, QueryResults? results = null)
     {
         var before = keys.Journal.Count;
         var foreign = job.Foreign.Count == 0 ? [] : ForeignKeysOf(job, authority, keys);
@@ -28,6 +28,8 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, Pendin
             job.Footprint?.Clear();
             keys.KeysRead = job.Footprint?.Read;
             keys.BeginJob(seed, isBrief);
+            keys.UseResults(results);
+            keys.SpansSlots = authority.LetsSpanSlots(job);
             foreach (var key in foreign)
             {
                 keys.Open(key);
@@ -39,6 +41,11 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, Pendin
         {
             keys.UndoTo(before);
             return HasReserved([.. needed.Keys]) ? JobOutcome.Replied(Errors.ReservedKey) : JobOutcome.NeedsKeys(needed.Keys);
+        }
+        catch (QueryNeededException needed)
+        {
+            keys.UndoTo(before);
+            return JobOutcome.NeedsQuery(needed);
         }
         catch (OrderNeededException needed)
         {
@@ -55,6 +62,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, Pendin
         finally
         {
             keys.KeysRead = null;
+            keys.UseResults(null);
             foreach (var key in foreign)
             {
                 keys.Close(key.Key);

@@ -33,6 +33,9 @@ internal readonly struct JobOutcome
     /// <summary>The keys of <see cref="JobOutcomeKind.NeedsKeys"/>.</summary>
     public IReadOnlyList<Key> Missing => (IReadOnlyList<Key>)_subject!;
 
+    /// <summary>The query of <see cref="JobOutcomeKind.NeedsQuery"/>.</summary>
+    public QueryNeededException Needed => (QueryNeededException)_subject!;
+
     /// <summary>Returns the outcome of a job that has run, or has been refused.</summary>
     public static JobOutcome Replied(Reply reply) => new(JobOutcomeKind.Replied, reply);
 
@@ -41,6 +44,9 @@ internal readonly struct JobOutcome
 
     /// <summary>Returns the outcome of a job that uses keys which are not open.</summary>
     public static JobOutcome NeedsKeys(IReadOnlyList<Key> missing) => new(JobOutcomeKind.NeedsKeys, missing);
+
+    /// <summary>Returns the outcome of a job that lacks the result of a query.</summary>
+    public static JobOutcome NeedsQuery(QueryNeededException needed) => new(JobOutcomeKind.NeedsQuery, needed);
 
     /// <summary>Returns the outcome of a job that was not admitted.</summary>
     public static JobOutcome Denied(Admission admission) =>
@@ -53,7 +59,7 @@ internal readonly struct JobOutcome
         };
 }
 
-/// <summary>The kinds of <see cref="JobOutcome"/>. <see cref="JobRunner"/> deals with the last two itself.</summary>
+/// <summary>The kinds of <see cref="JobOutcome"/>. <see cref="JobRunner"/> deals with the last three itself.</summary>
 internal enum JobOutcomeKind : byte
 {
     /// <summary>The job has a reply, which may be an error.</summary>
@@ -67,6 +73,9 @@ internal enum JobOutcomeKind : byte
 
     /// <summary>The job can run again once more keys are open.</summary>
     NeedsKeys,
+
+    /// <summary>The job can run again once a query has its result, such as a listing of keys.</summary>
+    NeedsQuery,
 
     /// <summary>The job can run again on a thread for long work.</summary>
     NeedsThread,

@@ -10,7 +10,7 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>
 /// Brings each job of a <see cref="CommandWork"/> to its outcome, in one round. It checks that the job's keys were read with the quorum
-/// that it needs, and runs the job again whenever it has missed keys or has needed another thread.
+/// that it needs, and runs the job again whenever it has missed keys, the result of a query, or another thread.
 /// </summary>
 /// <param name="authority">The authority under which the jobs run.</param>
 /// <param name="opened">The keys.</param>
@@ -110,7 +110,9 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
             }
 
             var before = Keys.Journal.Count;
-            var run = attempts.IsLong ? await RunAsideAsync(job, attempts.Seed) : Execution.Run(job, attempts.Seed, isBrief: true);
+            var run = attempts.IsLong
+                ? await RunAsideAsync(job, attempts)
+                : Execution.Run(job, attempts.Seed, isBrief: true, attempts.Results);
             if (run.Kind == JobOutcomeKind.NeedsThread)
             {
                 attempts.IsLong = true;
@@ -136,6 +138,18 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
             }
 
             _ = Keys.TakeRefusals(); // the run that replies reports them
+            if (run.Kind == JobOutcomeKind.NeedsQuery)
+            {
+                attempts.Results = run.Needed.Results;
+                attempts.Queries ??= new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time));
+                if (await attempts.Queries.RunAsync(run.Needed.Query, attempts.Results) is { } failure)
+                {
+                    return JobOutcome.Replied(failure);
+                }
+
+                continue;
+            }
+
             var outcome = run.Kind == JobOutcomeKind.NeedsKeys ? CheckMissing(request, job, run.Missing) : run;
             if (outcome.Kind != JobOutcomeKind.NeedsKeys)
             {
@@ -152,11 +166,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
         }
     }
 
-    private async Task<JobOutcome> RunAsideAsync(Job job, ulong seed)
+    private async Task<JobOutcome> RunAsideAsync(Job job, Attempts attempts)
     {
         var run = JobOutcome.Replied(NoThread);
         var beginBy = Deadline.After(deadline.Remaining(Time) / 2, Time);
-        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, seed, isBrief: false), beginBy);
+        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, attempts.Seed, isBrief: false, attempts.Results), beginBy);
         return run;
     }
 
@@ -208,7 +222,10 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
         foreach (var key in missing)
         {
             var admission = authority.Admit(request, job, authority.SlotOf(key));
-            if (admission is not Admission.Admitted)
+
+            // Only the first key is certain to be needed. A wrong guess in a slot without a quorum must not fail the job.
+            var mayBeNeedless = admission is Admission.Refused && key != missing[0];
+            if (admission is not Admission.Admitted && !mayBeNeedless)
             {
                 return JobOutcome.Denied(admission);
             }
@@ -304,6 +321,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
         public ulong Seed; // so that each run draws the same random numbers
         public bool IsLong;
         public int Misses;
+        public JobQueries? Queries; // null until it has needed one
+        public QueryResults? Results;
         public Deadline? OpenUntil; // null until it has missed keys
     }
 }

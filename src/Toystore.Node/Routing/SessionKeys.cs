@@ -239,7 +239,9 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         var replies = new Reply[job.Commands.Count];
         foreach (var (index, request) in job.Commands.Index())
         {
-            replies[index] = await DispatchAsync(request, isRequest: false);
+            replies[index] = Job.CommandOf(request) is { IsScript: true } or { ListsKeys: true }
+                ? await RunPartAsync(new Job([request]) { User = job.User })
+                : await DispatchAsync(request, isRequest: false);
         }
 
         // Nothing was done if every command was refused.

@@ -28,6 +28,7 @@ internal sealed record Identity
         Token,
         Certificate,
         Secret,
+        Script,
     }
 
     /// <summary>The name of the user, or the common name of the certificate.</summary>
@@ -57,6 +58,9 @@ internal sealed record Identity
     /// <summary>Returns the identity of a client that has given a secret of a user.</summary>
     public static Identity OfSecret(User user, string hash) => new(Proof.Secret, user.Name) { Birth = user.Birth, Hash = hash };
 
+    /// <summary>Returns the identity of a script's user, whom the client's node has checked; null stands for all rights.</summary>
+    public static Identity OfScript(string? user) => user is null ? Trusted : new(Proof.Script, user);
+
     /// <summary>Returns the client's name and rights under some users; no rights if it is a stranger.</summary>
     /// <param name="state">The users.</param>
     /// <param name="isOpen">True if clients need not say who they are until there is a user.</param>
@@ -83,7 +87,7 @@ internal sealed record Identity
         var user = _proof == Proof.Certificate ? section.FindCertified(Name) : section.Find(Name);
         var isProved = _proof switch
         {
-            Proof.Certificate => true,
+            Proof.Certificate or Proof.Script => true,
             Proof.Secret => user?.Birth == Birth && (user.NeedsNoSecret || user.Secrets.Contains(Hash)),
             _ => user is { NeedsNoSecret: true },
         };

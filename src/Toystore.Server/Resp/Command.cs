@@ -59,6 +59,16 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// </summary>
     public Func<Words, Words>? Translate { get; init; }
 
+    /// <summary>The form in which a leader runs this command of the endpoint inside a transaction; null if it uses no keys.</summary>
+    public StoreCommand? InTransaction { get; } =
+        Words.Of(Name).Command is { Users: CommandUsers.Scripts } and ({ ListsKeys: true } or { KeyFirst: > 0 }) and var row ? row : null;
+
+    /// <summary>The action that <c>EXEC</c> runs in the place of <see cref="RunAsync"/>; null for the same.</summary>
+    public CommandAction? RunAtExecAsync { get; init; }
+
+    /// <summary>The function that says whether a request has to be alone (<see cref="IsAlone"/>); null if all are alike.</summary>
+    public Func<Words, bool>? MustBeAlone { get; init; }
+
     /// <summary>True if the requests of one slot keep their order without waiting for each other (<see cref="Claims"/>).</summary>
     public bool IsQueued { get; init; }
 

@@ -19,10 +19,10 @@ internal static class CommandDescription
         denyoom: psubscribe ssubscribe subscribe toy.put
         loading stale: command echo info publish readonly readwrite select spublish time
         movablekeys: sort_ro
-        noscript loading stale: monitor role psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe
-        noscript loading stale allow_busy: auth discard hello multi quit reset unwatch watch
-        noscript loading stale skip_slowlog: exec
-        noscript stale skip_monitor no_mandatory_keys: eval eval_ro evalsha evalsha_ro
+        loading stale: monitor role psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe
+        loading stale allow_busy: auth discard hello multi quit reset unwatch watch
+        loading stale skip_slowlog: exec
+        stale skip_monitor no_mandatory_keys: eval eval_ro evalsha evalsha_ro
         readonly: eval_ro evalsha_ro
         """;
 
@@ -67,6 +67,7 @@ internal static class CommandDescription
                 "readonly" when isParent => !command.Writes,
                 "readonly" => command.Right.Categories.Contains("read"),
                 "admin" => command.Name != "role" && command.Right.Categories.Contains(flag),
+                "noscript" => command.Right is { IsForScripts: false, Subcommands: [] },
                 "denyoom" => command.Store is { MayGrow: true },
                 "no_auth" => command.IsForStrangers,
                 "movablekeys" => command.Store?.FindKeys is not null,

@@ -1,12 +1,10 @@
 using System.Security.Cryptography;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Bytes;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Requests;
 using Toystore.Server.Access;
-using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
@@ -15,7 +13,6 @@ namespace Toystore.Server.Resp;
 /// <param name="gone">Returns the error of a node that has left the cluster, or was removed; null for any other.</param>
 internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = null)
 {
-    private const int CountUsual = 10;
     private const int DeletesAtOnce = 256;
 
     // Pages begin small, because a page goes on with the keys of the next slots, which are not wanted.
@@ -113,37 +110,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
     private async ValueTask<Reply> ScanAsync(RespSession session, RespRequest request)
     {
-        var cursor = ScanCursor.Parse(request.Word(1));
-        var (pattern, count, type) = (ReadOnlyMemory<byte>.Empty, (long)CountUsual, default(string));
-        for (var index = 2; index < request.Count; index += 2)
-        {
-            if (index + 1 == request.Count)
-            {
-                return Errors.Syntax;
-            }
-
-            if (request.Is(index, "MATCH"u8))
-            {
-                pattern = request[index + 1];
-            }
-            else if (request.Is(index, "TYPE"u8))
-            {
-                type = request.Text(index + 1).ToLowerInvariant();
-            }
-            else if (!request.Is(index, "COUNT"u8))
-            {
-                return Errors.Syntax;
-            }
-            else if (!request.TryInteger(index + 1, out count))
-            {
-                return Errors.NotAnInteger;
-            }
-            else if (count < 1)
-            {
-                return Errors.Syntax;
-            }
-        }
-
+        var (cursor, pattern, count, type) = ScanOptions.Read(request);
         if (cursor.IsBeyondEnd)
         {
             return default(ScanCursor).ReplyWith(Reply.Array.Empty);
@@ -155,7 +122,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var failed = await ReadPagesAsync(session, first, page =>
         {
             listed.AddRange(page.Keys);
-            next = page.Next is { } last ? CursorOf(last, cursor) : default;
+            next = page.Next is { } last ? cursor.Of(last) : default;
             return next == cursor;
         });
         if (failed is not null)
@@ -165,8 +132,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
         var matcher = new NameMatcher();
         var keys = listed.FindAll(key =>
-            (next == default || CursorOf(key, cursor) != next)
-            && (pattern.IsEmpty || matcher.Matches(pattern.Span, Databases.NameOf(key.Span)))
+            (next == default || cursor.Of(key) != next) && matcher.Matches(pattern.Span, Databases.NameOf(key.Span))
         );
         if (type is not null)
         {
@@ -189,8 +155,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     private async ValueTask<Reply> KeysAsync(RespSession session, RespRequest request)
     {
         var pattern = request[1];
-        var prefix = Databases.Join(request.Database, GlobPattern.PrefixOf(pattern.Span).ToArray());
-        if (prefix.Length > Key.BytesMax || Databases.OfPrefix(prefix.Span) != request.Database)
+        if (!new KeyFilter(request.Database, pattern, Permit: null).TryFindPrefix(out var prefix))
         {
             return Reply.Array.Empty;
         }
@@ -234,17 +199,12 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
     private async ValueTask<Reply> FlushAsync(RespSession session, RespRequest request)
     {
-        if (request.Count > 2 || (request.Count == 2 && !request.Is(1, "ASYNC"u8) && !request.Is(1, "SYNC"u8)))
-        {
-            return Errors.Syntax;
-        }
-
+        var databases = ListingCommands.FlushedBy(request);
         if (!await session.Caller.KeepAsync(session.Caller.Entry(request.Text(0).ToLowerInvariant(), "ordered")))
         {
             return Errors.Of(ErrorCause.Busy, NotAllowedException.UnloggedText);
         }
 
-        var databases = request.Is(0, "FLUSHALL"u8) ? Enumerable.Range(0, Databases.Count) : [request.Database];
         foreach (var database in databases)
         {
             if (await DeleteAllAsync(session, database) is { } problem)
@@ -338,6 +298,4 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // Copies the keys, since each would keep its whole page in memory.
     private static IEnumerable<Reply> Shown(IEnumerable<Key> keys, ReplyLimit limit) =>
         keys.Select(key => limit.Admit(new Reply.Bulk(Databases.NameOf(key.Span).ToArray())));
-
-    private static ScanCursor CursorOf(Key key, ScanCursor form) => form.Of(Slot.Of(key), StoreOrder.HashOf(key));
 }

@@ -28,12 +28,12 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
         [
             Publish("publish", ChannelKind.Channel),
             Publish("spublish", ChannelKind.Shard),
-            Listen("subscribe", ChannelKind.Channel),
-            Listen("psubscribe", ChannelKind.Pattern),
-            Listen("ssubscribe", ChannelKind.Shard),
-            Leave("unsubscribe", ChannelKind.Channel),
-            Leave("punsubscribe", ChannelKind.Pattern),
-            Leave("sunsubscribe", ChannelKind.Shard),
+            WithExec(Listen("subscribe", ChannelKind.Channel)),
+            WithExec(Listen("psubscribe", ChannelKind.Pattern)),
+            WithExec(Listen("ssubscribe", ChannelKind.Shard)),
+            WithExec(Leave("unsubscribe", ChannelKind.Channel)),
+            WithExec(Leave("punsubscribe", ChannelKind.Pattern)),
+            WithExec(Leave("sunsubscribe", ChannelKind.Shard)),
             new("pubsub", -2, LookAsync)
             {
                 Subcommands =
@@ -55,6 +55,13 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
                 ? Errors.LongChannel
             : publisher() is { } ready ? new Reply.Integer(await ready.PublishAsync(kind, request[1].ToArray(), request.Take(2)))
             : gone() ?? NotReady) { FollowsWrites = true };
+
+    private Command WithExec(Command command) =>
+        command with
+        {
+            RunAtExecAsync = (session, request) =>
+                session.EnsureSubscriptions(listeners).ChangeAtExecAsync(() => command.RunAsync(session, request)),
+        };
 
     private Command Listen(string name, ChannelKind kind) =>
         new(name, -2, async (session, request) =>

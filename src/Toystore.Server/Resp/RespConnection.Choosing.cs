@@ -55,6 +55,7 @@ internal sealed partial class RespConnection
         return session.Keys.PathOf(store, request, followsJobs) switch
         {
             CommandPath.Waiting => command.Waiting!,
+            CommandPath.Leader when command.MustBeAlone?.Invoke(request) == true => command with { IsAlone = true },
             CommandPath.Leader => command.Queued ?? command,
             _ => command,
         };

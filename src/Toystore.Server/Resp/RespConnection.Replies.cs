@@ -140,6 +140,7 @@ internal sealed partial class RespConnection
             await many.Others.EndAsync();
         }
 
+        session.Subscriptions?.NoteReplied();
         if (pending.Tracked is { } tracked)
         {
             connections.Tracker.NoteAnswered(tracked, reply);

@@ -77,6 +77,7 @@ internal sealed class RespDoor : ConnectionHandler
         }
         else if (node is not null)
         {
+            node.RedisServer = AnswerScriptAsync;
             _failover = new ClientFailover(_connections, role, node.SentinelClients, time);
         }
 
@@ -172,6 +173,27 @@ internal sealed class RespDoor : ConnectionHandler
             left.SetResult();
             _connections.End(session);
             session.LogOut();
+        }
+    }
+
+    /// <summary>Answers a command about the server for a script that this node runs, which has checked the user's right to it.</summary>
+    public async ValueTask<Reply> AnswerScriptAsync(string? user, WordList words)
+    {
+        using var request = RespRequest.Of(words.All, words.Database);
+        var (command, problem) = _commands.Find(request);
+        if (command is null)
+        {
+            return _commands.Find(words.Word(0)) is null ? problem! : Errors.ArityInScript;
+        }
+
+        var caller = new Caller(_access, Identity.OfScript(user), new Origin("script", null, 0, IsPrivate: true));
+        try
+        {
+            return await command.RunAsync(new RespSession(0, caller) { Database = words.Database }, request);
+        }
+        catch (CommandException refused)
+        {
+            return refused.Reply;
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Core.Placement;
@@ -51,6 +52,16 @@ public static class RespDoorExtensions
                 services.GetService<ToystoreNode>()
             )
         );
+        if (options?.SentinelName is null)
+        {
+            // Scripts of other nodes' clients may need the endpoint before any client has connected to it.
+            services
+                .GetService<IHostApplicationLifetime>()
+                ?.ApplicationStarted.Register(() =>
+                    services.GetService<ToystoreNode>()?.RedisServer = (user, request) => door.Value.AnswerScriptAsync(user, request)
+                );
+        }
+
         var room = new DescriptorRoom(DescriptorRoom.SpareOfRedis, time, loggers.CreateLogger<DescriptorRoom>());
         server.ListenAt(at, listen =>
         {

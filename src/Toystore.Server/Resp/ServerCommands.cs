@@ -13,8 +13,6 @@ internal sealed class ServerCommands(
     TimeProvider time
 )
 {
-    private static readonly string[] Objects = ["ENCODING", "REFCOUNT", "IDLETIME", "FREQ"];
-
     public IEnumerable<Command> All =>
         [
             new("time", 1, (_, _) => new(NodeCommands.TimeOf(time.GetUtcNow()))),
@@ -32,7 +30,7 @@ internal sealed class ServerCommands(
                 ],
             },
             new ConfigCommand(info, role, notifications, info.Tracker).Command,
-            new("object", -2, ObjectAsync)
+            new("object", -2, static (session, request) => ObjectCommands.ObjectAsync(session.Keys, request))
             {
                 KeyFirst = 2,
                 KeyLast = 2,
@@ -44,7 +42,7 @@ internal sealed class ServerCommands(
                     ("REFCOUNT <key>", "Return 1."),
                 ],
             },
-            new("memory", -2, MemoryAsync)
+            new("memory", -2, static (session, request) => ObjectCommands.MemoryAsync(session.Keys, request))
             {
                 KeyFirst = 2,
                 KeyLast = 2,
@@ -163,41 +161,6 @@ internal sealed class ServerCommands(
         }
 
         return keys.Count == 0 && !command.IsScript ? new Reply.Error("ERR The command has no key arguments") : new Reply.Array(keys);
-    }
-
-    private static async ValueTask<Reply> ObjectAsync(RespSession session, RespRequest request)
-    {
-        if (request.Count != 3 || !Objects.Contains(request.Text(1).ToUpperInvariant()))
-        {
-            return Errors.Subcommand("OBJECT", request.Text(1));
-        }
-
-        var (look, problem) = request.TryKey(2, out var key) ? await session.Keys.LookAsync(key) : default;
-        if (problem is not null || look.Type == KeyType.None)
-        {
-            return problem ?? Reply.Null.Instance;
-        }
-
-        return request.Text(1).ToUpperInvariant() switch
-        {
-            "ENCODING" => Reply.Of(look.Encoding),
-            "REFCOUNT" => Reply.One,
-            "IDLETIME" => Reply.Zero,
-            _ => new Reply.Error(
-                "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
-            ),
-        };
-    }
-
-    private static async ValueTask<Reply> MemoryAsync(RespSession session, RespRequest request)
-    {
-        if (!request.Is(1, "USAGE"u8) || request.Count is not (3 or 5))
-        {
-            return Errors.Subcommand("MEMORY", request.Text(1));
-        }
-
-        var (look, problem) = request.TryKey(2, out var key) ? await session.Keys.LookAsync(key) : default;
-        return problem ?? (look.Type != KeyType.None ? new Reply.Integer(request[2].Length + look.Bytes) : Reply.Null.Instance);
     }
 
     private Reply Slow(RespSession session, RespRequest request)

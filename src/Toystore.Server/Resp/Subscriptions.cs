@@ -35,6 +35,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     private long _sendingMemory;
     private long _namesMemory;
     private bool _isOver;
+    private volatile bool _isHeld; // true while messages wait for the reply of EXEC
+    private List<Reply>? _replies; // not null while EXEC runs a command whose first confirmation is its reply
 
     /// <summary>The number of channels and patterns of all kinds.</summary>
     public int Count => CountOf(ChannelKind.Channel) + CountOf(ChannelKind.Pattern) + CountOf(ChannelKind.Shard);
@@ -95,6 +97,35 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         }
     }
 
+    /// <summary>
+    /// Subscribes or unsubscribes inside a transaction, and returns the first confirmation as the reply. Further confirmations and all
+    /// messages wait until <see cref="NoteReplied"/>.
+    /// </summary>
+    public async ValueTask<Reply> ChangeAtExecAsync(Func<ValueTask<Reply>> changeAsync)
+    {
+        _isHeld = true;
+        _replies = [];
+        try
+        {
+            var refusal = await changeAsync();
+            return _replies is [var confirmation] ? confirmation : refusal;
+        }
+        finally
+        {
+            _replies = null;
+        }
+    }
+
+    /// <summary>Notes that a reply has been written, and has the messages sent that waited for it.</summary>
+    public void NoteReplied()
+    {
+        if (_isHeld)
+        {
+            _isHeld = false;
+            session.Wake();
+        }
+    }
+
     /// <inheritdoc/>
     public void Take(
         ChannelKind kind,
@@ -125,7 +156,11 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     {
         lock (_gate)
         {
-            (_waiting, _sending, _sendingBytes, _sendingMemory) = (_sending, _waiting, _bytes, _memory);
+            if (!_isHeld)
+            {
+                (_waiting, _sending, _sendingBytes, _sendingMemory) = (_sending, _waiting, _bytes, _memory);
+            }
+
             return _sending;
         }
     }
@@ -174,7 +209,15 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
     private void Confirm(ChannelKind kind, string what, Reply name)
     {
         var count = kind == ChannelKind.Shard ? CountOf(kind) : CountOf(ChannelKind.Channel) + CountOf(ChannelKind.Pattern);
-        Add([WordOf(kind, what), name, new Reply.Integer(count)], length: 0, sharers: 1);
+        Reply[] words = [WordOf(kind, what), name, new Reply.Integer(count)];
+        if (_replies is [])
+        {
+            _replies.Add(new Reply.Array(words));
+        }
+        else
+        {
+            Add(words, length: 0, sharers: 1);
+        }
     }
 
     private void Add(Reply[] words, int length, int sharers)

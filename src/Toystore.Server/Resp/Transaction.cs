@@ -74,14 +74,30 @@ internal sealed class Transaction(int database)
     public void Claim(Claims claims) =>
         _requests.ForEach(each => claims.Add(each.Command.Queued ?? each.Command, each.Request, isOutsideQueue: _spansSlots));
 
+    /// <summary>
+    /// Returns, for each request, whether it is a part of the job for the leader. The others run at this node once the job is stored. So
+    /// does a listing that nothing of the job follows: it shows the same there, and holds up no leader.
+    /// </summary>
+    public bool[] PartsOfJob(int level)
+    {
+        var parts = new bool[_requests.Count];
+        var mayJoin = level >= ClusterLevel.OfListingJobs && _requests.Exists(static each => each.Command.Store is not null);
+        var isFollowed = false;
+        for (var index = parts.Length - 1; index >= 0; index--)
+        {
+            var (command, request) = _requests[index];
+            var usesKeys =
+                command.InTransaction is { } form && (form.ListsKeys ? form.IsWrite || isFollowed : request.Count > form.KeyFirst);
+            parts[index] = command.Store is not null || (mayJoin && usesKeys);
+            isFollowed |= parts[index];
+        }
+
+        return parts;
+    }
+
     /// <summary>Queues a request, and returns its reply for now.</summary>
     public Reply Add(Command command, RespRequest request)
     {
-        if (command is { IsForListeners: true, IsAlone: true })
-        {
-            return Refuse(new Reply.Error("ERR Command not allowed inside a transaction"));
-        }
-
         var kept = request.Kept();
         _bytes += kept.All.Sum(static word => (long)word.Length + BytesOfWord);
         if (_bytes > JobCodec.BytesMax)

@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
@@ -127,11 +128,8 @@ internal static class TransactionCommands
             return transaction is null ? Without("EXEC") : Aborted;
         }
 
-        if (
-            requests.Any(static each => each.Command.Store is not null)
-            && requests.FirstOrDefault(static each => each.Command is { Store: null } and ({ Writes: true } or { KeyFirst: > 0 })).Command
-                is { } other
-        )
+        var isInJob = transaction.PartsOfJob(session.Keys.Level);
+        if (isInJob.Contains(true) && FirstOnKeysOutside(requests, isInJob) is { } other)
         {
             return new Reply.Error(
                 $"EXECABORT {other.Name.ToUpperInvariant()} cannot run atomically with commands on keys; nothing was run."
@@ -156,12 +154,26 @@ internal static class TransactionCommands
             return new Reply.Error($"EXECABORT Transaction discarded because of: {refusal}");
         }
 
+        for (var index = 0; index < requests.Count; index++)
+        {
+            if (
+                isInJob[index]
+                && requests[index].Command.InTransaction is { IsAudited: true } audited
+                && !await caller.KeepAsync(caller.Entry(audited.Name, "ordered"))
+            )
+            {
+                return Errors.Of(ErrorCause.Busy, NotAllowedException.UnloggedText);
+            }
+        }
+
         var replies = new Reply?[requests.Count];
-        var job = new Job(Translated(requests, replies))
+        var job = new Job(Translated(requests, isInJob, replies))
         {
             IsTransaction = true,
             Footprint = footprint,
-            User = requests.Any(static each => each.Command.IsScript) ? caller.UserOfScripts() : null,
+            User = requests.Any(static each => each.Command is { IsScript: true } or { InTransaction.ListsKeys: true })
+                ? caller.UserOfScripts()
+                : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };
         var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await session.Keys.RunAsync(job);
@@ -174,23 +186,37 @@ internal static class TransactionCommands
         var limit = new ReplyLimit();
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
-            replies[index] ??= requests[index].Command.Store is null
-                ? limit.Count(await RunHereAsync(session, requests[index], limit))
-                : stored[next++];
+            replies[index] ??= isInJob[index] ? stored[next++] : limit.Count(await RunHereAsync(session, requests[index], limit));
         }
 
         return new Reply.Array(replies!);
     }
 
+    // Returns the first command outside the job that writes or names keys; null if there is none.
+    private static Command? FirstOnKeysOutside(IReadOnlyList<(Command Command, WordList Request)> requests, bool[] isInJob)
+    {
+        for (var index = 0; index < requests.Count; index++)
+        {
+            var (command, request) = requests[index];
+            if (!isInJob[index] && (command.Writes || command.KeysOf(request).MoveNext()))
+            {
+                return command;
+            }
+        }
+
+        return null;
+    }
+
     // Returns the requests for the owner. One that cannot be translated gets its error as its reply.
-    private static List<WordList> Translated(IReadOnlyList<(Command Command, WordList Request)> requests, Reply?[] replies)
+    private static List<WordList> Translated(IReadOnlyList<(Command Command, WordList Request)> requests, bool[] isInJob, Reply?[] replies)
     {
         var translated = new List<WordList>();
         for (var index = 0; index < requests.Count; index++)
         {
             try
             {
-                if (requests[index] is ({ Store: not null } command, var request))
+                var (command, request) = requests[index];
+                if (isInJob[index])
                 {
                     translated.Add((command.Translate?.Invoke(request) ?? request).Kept());
                 }
@@ -216,8 +242,10 @@ internal static class TransactionCommands
         Reply reply;
         try
         {
+            var runAsync = queued.Command.RunAtExecAsync ?? queued.Command.RunAsync;
+
             // An AUTH before it may have changed the user.
-            reply = session.Caller.Refusal(queued.Command, request, isQueued: true) ?? await queued.Command.RunAsync(session, request);
+            reply = session.Caller.Refusal(queued.Command, request, isQueued: true) ?? await runAsync(session, request);
         }
         catch (CommandException refused)
         {

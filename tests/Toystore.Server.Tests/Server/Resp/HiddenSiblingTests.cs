@@ -18,6 +18,7 @@ public sealed class HiddenSiblingTests : SingleNodeTests
     [InlineData("TOY.CONSISTENCY 1 1 DEL k", ":0", false)]
     [InlineData("EVAL return(redis.call(ARGV[1],KEYS[1])) 1 k del", ":0", false)]
     [InlineData("FLUSHDB", "+OK", false)]
+    [InlineData("EVAL return(redis.call(ARGV[1])) 0 flushdb", "+OK", false)]
     [InlineData("FLUSHALL", "+OK", false)]
     [InlineData("FLUSHALL", "+OK", true)]
     public async Task A_delete_removes_it_for_all_readers(string request, string reply, bool isBehindExpired)

@@ -25,14 +25,23 @@ public sealed class TransactionTests : SingleNodeTests
     [Theory]
     [InlineData("NOSUCH", "-EXECABORT")]
     [InlineData("GET", "-EXECABORT")]
-    [InlineData("SUBSCRIBE c", "-EXECABORT")]
-    [InlineData("FLUSHALL", "-EXECABORT")]
+    [InlineData("TOY.DEL n", "-EXECABORT")]
     public async Task A_transaction_that_cannot_run_leaves_nothing_behind(string request, string error)
     {
         await using var client = Server.Connect();
         await AskAsync(client, $"MULTI; INCR n; {request}; INCR n");
         Assert.StartsWith(error, await client.AskAsync("EXEC"), StringComparison.Ordinal);
         Assert.Equal("0; :1", await AskAsync(client, "GET n; DBSIZE"));
+    }
+
+    [Fact]
+    public async Task A_subscription_is_confirmed_in_the_reply_of_EXEC_before_its_messages()
+    {
+        await using var client = Server.Connect();
+        await AskAsync(client, "MULTI; INCR n; UNSUBSCRIBE; SUBSCRIBE a b; PUBLISH a hello");
+        Assert.Equal("[:1 [unsubscribe $-1 :0] [subscribe a :1] :1]", await client.AskAsync("EXEC"));
+        Assert.Equal("[subscribe b :2]", await client.ReplyAsync());
+        Assert.Equal("[message a hello]", await client.ReplyAsync());
     }
 
     [Theory]

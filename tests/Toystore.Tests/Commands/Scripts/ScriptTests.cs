@@ -104,10 +104,7 @@ public sealed class ScriptTests
 
     [Theory]
     [InlineData("toy.dump", "ERR Unknown Redis command called from script")]
-    [InlineData(
-        "multi",
-        "ERR Unknown Redis command called from script: Toystore does not support it in scripts; docs/redis/scripts.md lists the supported commands"
-    )]
+    [InlineData("multi", "ERR This Redis command is not allowed from script")]
     public void Commands_of_nodes_and_of_connections_are_not_for_scripts(string command, string error) =>
         Assert.Equal(new Reply.Error(error), Eval($"return redis.pcall('{command}', 'string')"));
 

@@ -1,0 +1,106 @@
+using Toystore.Core;
+
+namespace Toystore.Commands;
+
+/// <summary>
+/// The results of one job's queries, which are kept from one of its runs to the next. A command cannot wait, so a missing result ends the
+/// run with <see cref="QueryNeededException"/>. The leader then runs the query, and the job again.
+/// </summary>
+/// <param name="bytesMax">The memory for all results together, in bytes.</param>
+internal sealed class QueryResults(long bytesMax)
+{
+    private readonly ReplyLimit _memory = new(bytesMax);
+    private readonly List<KeyListing> _listings = [];
+    private readonly List<Query.Server> _asked = [];
+    private readonly List<Key> _opened = []; // in the present run, which may have created any of them
+    private readonly HashSet<string> _audited = [];
+    private Query.Counts? _counts;
+
+    /// <summary>Prepares for a run that begins with these open keys.</summary>
+    public void BeginRun(IEnumerable<Key> open)
+    {
+        _opened.Clear();
+        _opened.AddRange(open);
+        _listings.ForEach(static listing => listing.OpenKeysSeen = 0);
+    }
+
+    /// <summary>Notes a key that was opened during the run.</summary>
+    public void NoteOpened(Key key) => _opened.Add(key);
+
+    /// <summary>Returns the listing that has a position or ends there, or else a new one that begins there.</summary>
+    public KeyListing ListingAt(Keyspace keys, KeyFilter filter, ScanCursor cursor)
+    {
+        keys.Spend(looks: _listings.Count);
+        var listing = _listings.Find(each => each.Serves(filter, cursor));
+        if (listing is null)
+        {
+            _memory.Reserve(items: 1, filter.Pattern.Length);
+            listing = new KeyListing(filter, cursor, _memory);
+            _listings.Add(listing);
+        }
+
+        for (; listing.OpenKeysSeen < _opened.Count; listing.OpenKeysSeen++)
+        {
+            keys.Spend(_opened[listing.OpenKeysSeen].Length);
+            listing.AddOpen(_opened[listing.OpenKeysSeen]);
+        }
+
+        return listing;
+    }
+
+    /// <summary>Returns the numbers of stored keys; null if the owners cannot tell without a listing.</summary>
+    public KeyCounts? Counts() => (_counts ?? throw Need(new Query.Counts())).Result;
+
+    /// <summary>Returns the reply to a command about the server. A job that repeats the command gets the same reply.</summary>
+    public Reply ReplyTo(WordList request) =>
+        _asked.Find(each => AreEqual(each.Request, request))?.Result ?? throw Need(new Query.Server(request));
+
+    /// <summary>Makes sure that the audit log has a line for a command.</summary>
+    public void RequireAudit(string command)
+    {
+        if (!_audited.Contains(command))
+        {
+            throw Need(new Query.Audit(command));
+        }
+    }
+
+    /// <summary>Keeps a query with its result.</summary>
+    public void Add(Query.Counts query) => _counts = query;
+
+    /// <summary>Keeps a query with its result.</summary>
+    /// <exception cref="CommandException">The results take too much memory.</exception>
+    public void Add(Query.Server query)
+    {
+        _memory.Admit(query.Result!);
+        _asked.Add(query);
+    }
+
+    /// <summary>Notes that a line has been written.</summary>
+    public void Add(Query.Audit query) => _audited.Add(query.Command);
+
+    /// <summary>Returns the exception that ends the run until a query has its result.</summary>
+    public QueryNeededException Need(Query query) => new(query, this);
+
+    private static bool AreEqual(WordList one, WordList other) =>
+        one.Database == other.Database
+        && one.Count == other.Count
+        && one.All.Zip(other.All).All(static words => words.First.Span.SequenceEqual(words.Second.Span));
+}
+
+/// <summary>Work outside the keyspace that a job has to wait for.</summary>
+internal abstract record Query
+{
+    private Query() { }
+
+    /// <summary>Extends a listing by at least so many keys, or to its end.</summary>
+    public sealed record MoreKeys(KeyListing Listing, long Count) : Query;
+
+    /// <summary>Counts the keys of all databases.</summary>
+    public sealed record Counts(KeyCounts? Result = null) : Query;
+
+    /// <summary>Runs a command about the server, such as <c>INFO</c>.</summary>
+    public sealed record Server(WordList Request, Reply? Result = null) : Query;
+
+    /// <summary>Writes a command to the audit log.</summary>
+    public sealed record Audit(string Command) : Query;
+}

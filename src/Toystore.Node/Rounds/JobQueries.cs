@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using Toystore.Commands;
+using Toystore.Node.Jobs;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>Runs the queries of a job between two of its runs. None of them waits for a round, since the job holds up its own.</summary>
+/// <param name="parts">The parts of the leader.</param>
+/// <param name="job">The job.</param>
+/// <param name="until">The deadline for all queries of the job.</param>
+internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
+{
+    private static readonly Reply TooSlow = Errors.Of(
+        ErrorCause.Busy,
+        "The script or transaction could not list keys or ask the server in time; nothing was done. If that happens again, do it outside."
+    );
+
+    private static readonly Reply Unlogged = Errors.Of(
+        ErrorCause.Busy,
+        "The audit log of the node that runs the script cannot be written; nothing was done."
+    );
+
+    private TimeProvider Time => parts.Coordination.Time;
+
+    /// <summary>Adds the result of a query to those of the job. Returns the job's error if that fails; otherwise null.</summary>
+    public async Task<Reply?> RunAsync(Query query, QueryResults results)
+    {
+        try
+        {
+            switch (query)
+            {
+                case Query.MoreKeys(var listing, var count):
+                    await listing.ExtendAsync(count, ListAsync);
+                    return null;
+                case Query.Counts counts:
+                    results.Add(counts with { Result = (await ListAsync(new ListOptions { Counts = true, Limit = 1 })).Counts });
+                    return null;
+                case Query.Server asked:
+                    results.Add(asked with { Result = await InTimeAsync(parts.AskServerAsync(job.User, asked.Request).AsTask()) });
+                    return null;
+                case Query.Audit audit:
+                    var isLogged = await InTimeAsync(parts.AuditAsync(job.User, audit.Command).AsTask());
+                    results.Add(audit);
+                    return isLogged ? null : Unlogged;
+                default:
+                    throw new UnreachableException();
+            }
+        }
+        catch (CommandException problem)
+        {
+            return problem.Reply;
+        }
+    }
+
+    private async Task<ListOutcome.Page> ListAsync(ListOptions options)
+    {
+        await Task.Yield(); // this thread serves sockets too
+        if (until.HasPassed(Time))
+        {
+            throw new CommandException(TooSlow);
+        }
+
+        var outcome = await parts.Lister.ListAsync(parts.Coordination.Cluster.Now, options, until, CancellationToken.None);
+        return outcome as ListOutcome.Page ?? throw new CommandException(until.HasPassed(Time) ? TooSlow : Errors.Of(outcome));
+    }
+
+    private async Task<T> InTimeAsync<T>(Task<T> running)
+    {
+        await Alarm.EndsBeforeAsync(running, until, parts.Coordination.Wheel);
+        return running.IsCompleted && !until.HasPassed(Time) ? await running : throw new CommandException(TooSlow);
+    }
+}
