@@ -27,6 +27,7 @@ internal sealed class CopyParts
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
         Votes = new VoteLog(seams.Store, basis.Cluster, Marks, Life, basis.Random, seams.Time);
+        Known.VoteOf = Votes.VoteOf;
         Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log);
         var rules = new CopyRules(Mint, siblings, seams.Log) { Marks = Marks, Cluster = basis.Cluster };
         Replica = new Replica(seams.Store, Mint, rules, Floors, Untidy, basis.Counters, seams.Log) { Known = Known, Life = Life };

@@ -72,7 +72,7 @@ internal sealed class JobParts
         requests.Router.Leader = Leader = new Leader(leader, Voting);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader));
         VoteUpkeep = new VoteUpkeep(copies.Votes, Commands.RecoverAsync, seams.Time);
-        VoteRefill = new VoteRefill(Voting, copies.Mint, isReady);
+        VoteRefill = new VoteRefill(Voting, isReady);
         copies.Replica.Applied += Follow;
         if (seams.Meter is { } meter)
         {

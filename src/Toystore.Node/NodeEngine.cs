@@ -36,6 +36,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly ChangeParts _changes;
     private readonly OperatorParts _operators;
     private readonly PeerService _service;
+    private readonly RollbackGate _rollbackGate;
     private readonly CancellationTokenSource _stopping = new();
     private Task _loading = Task.CompletedTask;
     private MoveDriver? _driver;
@@ -47,9 +48,12 @@ internal sealed class NodeEngine : IAsyncDisposable
         _copies = new CopyParts(_basis);
         var links = seams.Network.Peers;
         Membership = seams.Gossip is { } gossip ? MembershipOver(gossip, links) : null;
-        Peers = Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf);
+        _rollbackGate = new RollbackGate(() => Introductions, GreetAsync, _basis.Limits.Timeout, _basis.Wheel, seams.Time);
+        Peers = _rollbackGate.Around(Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf));
         _requests = new RequestParts(_basis, _copies, Peers, () => Introductions.IsInDoubt);
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
+        Introductions.ServedFromOlder = _rollbackGate.NoteRollback;
+        Known.IsInDoubt = () => Introductions.IsInDoubt;
         var others = new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time);
         (Publisher, Scripts) = (new Publisher(seams.Listeners, others.Ask), new SharedScripts(seams.Scripts, others.Ask));
         Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
@@ -223,7 +227,7 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         _loading = _copies.LoadAsync(_stopping.Token);
         await EndsBeforeAsync(Floors.Loaded, JoinTimeout);
-        await _seams.Network.StartAsync(_service, cancellationToken);
+        await _seams.Network.StartAsync(_rollbackGate.Around(_service), cancellationToken);
         foreach (var job in Jobs)
         {
             job.Start();
@@ -266,6 +270,12 @@ internal sealed class NodeEngine : IAsyncDisposable
         await _seams.Store.DisposeAsync();
         _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();
+    }
+
+    private Task GreetAsync(NodeId member)
+    {
+        Peers.HeardFrom(member);
+        return _healing.Exchanges.GreetAsync(member);
     }
 
     private async Task HandOverAsync(MembershipLoop membership)

@@ -28,6 +28,9 @@ public sealed record ExchangeTerms(
     /// </summary>
     public ulong Document { get; init; }
 
+    /// <summary>The number of times that this side had restarted refills when it named these terms. Not sent to the other side.</summary>
+    internal int RefillRestarts { get; init; }
+
     /// <summary>The floors that the other side adopts in settled slots: those of this side, where it has lost nothing.</summary>
     public SlotReadings FloorsToAdopt => Floors.Within(Knowing);
 

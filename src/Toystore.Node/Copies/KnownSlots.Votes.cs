@@ -1,5 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Core.Voting;
 
 namespace Toystore.Node.Copies;
 
@@ -9,6 +11,9 @@ namespace Toystore.Node.Copies;
 /// </content>
 internal sealed partial class KnownSlots
 {
+    private readonly Dictionary<Slot, int> _restartOf = []; // under the lock: the number of each slot's last restart
+    private readonly Dictionary<Slot, SlotVote> _storedUnvoted = []; // under the lock: the last proposal stored without a vote for it
+    private volatile int _restarts; // raised under the lock
     private volatile MissingVotes _missing; // replaced under the lock
 
     /// <summary>Raised when this node may have to copy votes.</summary>
@@ -17,7 +22,25 @@ internal sealed partial class KnownSlots
     /// <summary>The slots whose votes are missing. Below <see cref="ClusterLevel.OfBallots"/> there are no votes.</summary>
     public MissingVotes Missing => HasBallots ? _missing : MissingVotes.None;
 
+    /// <summary>The number of times that refills were restarted. An exchange does not refill a slot that is restarted meanwhile.</summary>
+    public int Restarts => _restarts;
+
+    /// <summary>Returns this node's latest vote in a slot.</summary>
+    public Func<Slot, SlotVote> VoteOf { get; set; } = static _ => default;
+
     private bool HasBallots => _ring.Topology.Level.Number >= ClusterLevel.OfBallots;
+
+    /// <summary>Notes that this node is about to store the records of a chosen proposal, which it may not have voted for.</summary>
+    public void NoteStoring(Slot slot, SlotVote chosen)
+    {
+        if (IsLater(chosen, VoteOf(slot)))
+        {
+            lock (_lock)
+            {
+                _storedUnvoted[slot] = SlotVote.Later(_storedUnvoted.GetValueOrDefault(slot), chosen with { Open = null });
+            }
+        }
+    }
 
     /// <summary>
     /// Notes that the votes of some slots are on the disk, unless more was lost since <paramref name="missed"/>, or the slots have changed
@@ -42,6 +65,24 @@ internal sealed partial class KnownSlots
     public void NoteChecked(SlotSet slots, MissingVotes missed, ulong document, SlotSet refillAgain) =>
         _ = TryAdvance(slots, missed, document, refillAgain, static (missing, done) => missing.WithChecked(done));
 
+    private static bool IsLater(SlotVote one, SlotVote other) => (one.Ballot, one.Number).CompareTo((other.Ballot, other.Number)) > 0;
+
+    // True if a leader may have counted this node's copy of the key, and may still be waiting for the other owners to store theirs.
+    private bool MayBeStoring(Key key)
+    {
+        var slot = Slot.Of(key);
+        var vote = VoteOf(slot);
+        if (vote.Open is { } open && Array.Exists(open.Records, record => record.Key == key))
+        {
+            return true;
+        }
+
+        lock (_lock)
+        {
+            return IsLater(_storedUnvoted.GetValueOrDefault(slot), vote);
+        }
+    }
+
     private bool TryAdvance(
         SlotSet slots,
         MissingVotes missed,
@@ -59,8 +100,10 @@ internal sealed partial class KnownSlots
 
             slots.ExceptWith(SlotSet.ChangedAfter(_ring.Topology, document));
             refillAgain.IntersectWith(slots);
+            _restarts++;
             foreach (var slot in refillAgain.Slots())
             {
+                _restartOf[slot] = _restarts;
                 _refilling.Lose(slot);
             }
 

@@ -49,6 +49,9 @@ internal sealed partial class KnownSlots
     /// <summary>The marks, whose stamp for a slot changes when a record of the slot is lost; null if there are none.</summary>
     public Marks? Marks { get; init; }
 
+    /// <summary>Returns true while this node is catching up with topologies that its disk may have forgotten.</summary>
+    public Func<bool> IsInDoubt { get; set; } = static () => false;
+
     /// <summary>True if the disk had no record: no earlier process has used it.</summary>
     public bool IsNew { get; private set; }
 
@@ -124,7 +127,9 @@ internal sealed partial class KnownSlots
             _refilling.Lacking.IntersectWith(shared);
             _unknown.UnionWith(gained);
             _unknown.IntersectWith(shared);
-            _missing = _missing.Gaining(gained).Within(shared);
+
+            // A disk that has forgotten gaining a slot has also forgotten its promises and votes there.
+            _missing = (IsInDoubt() ? _missing.Losing(gained) : _missing.Gaining(gained)).Within(shared);
             Publish();
         }
 
@@ -186,8 +191,9 @@ internal sealed partial class KnownSlots
             lock (_lock)
             {
                 var gained = new SlotSet(_shared.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) > document));
+                var hasLostAll = known.Count == 0; // then the gained slots stay lost too, as in Follow
                 known.ExceptWith(gained);
-                _missing = _missing.Without(known).Gaining(gained);
+                _missing = hasLostAll ? _missing : _missing.Without(known).Gaining(gained);
                 _refilling.Lacking.ExceptWith(known);
                 _unknown.ExceptWith(known);
                 Publish();
@@ -266,16 +272,24 @@ internal sealed partial class KnownSlots
     /// </summary>
     public bool LoseRecord(Key key)
     {
+        var mayBeStoring = MayBeStoring(key);
         lock (_lock)
         {
-            var isLost = IsShared(key) && LoseSlotIf(_damaged.Lose(key), key);
-            if (isLost)
+            if (!IsShared(key) || !LoseSlotIf(_damaged.Lose(key), key))
             {
-                Marks?.Lose(Slot.Of(key));
+                return false;
             }
 
-            return isLost;
+            Marks?.Lose(Slot.Of(key));
         }
+
+        // The other owners may not have that record yet, so restoring the key from them is not enough.
+        if (mayBeStoring)
+        {
+            _ = LoseAsync(new SlotSet([Slot.Of(key)]), "a record was damaged while an atomic operation was storing it").AsTask();
+        }
+
+        return true;
     }
 
     /// <summary>Notes that the record of a key is marked as incomplete, or is about to be.</summary>
@@ -316,15 +330,16 @@ internal sealed partial class KnownSlots
     /// Notes that an exchange with another owner has settled these slots, and that both sides are synced. <paramref name="knowing"/>: the
     /// slots that the other owner knew when the exchange began; <paramref name="stood"/>: the slots in which its floor has not changed
     /// since; <paramref name="document"/>: the number of the topology under which the exchange began, since slots that changed after it do
-    /// not count. Returns the slots that are refilled by this, and their damaged keys. Mark these keys as whole, then call
-    /// <see cref="KnowAsync"/>.
+    /// not count; <paramref name="restarts"/>: <see cref="Restarts"/> when the exchange began. Returns the slots that are refilled by this,
+    /// and their damaged keys. Mark these keys as whole, then call <see cref="KnowAsync"/>.
     /// </summary>
     public (SlotSet Slots, IReadOnlyList<Key> Damaged) Merged(
         NodeId from,
         SlotSet settled,
         SlotSet knowing,
         SlotSet stood,
-        ulong document = ulong.MaxValue
+        ulong document = ulong.MaxValue,
+        int restarts = int.MaxValue
     )
     {
         var refilled = new SlotSet();
@@ -334,7 +349,11 @@ internal sealed partial class KnownSlots
             var wanted = _refilling.Lacking.Copy();
             wanted.UnionWith(_refilling.Staying);
             wanted.IntersectWith(settled);
-            foreach (var slot in wanted.Slots().Where(slot => _ring.Topology.SinceOf(slot) <= document))
+            foreach (
+                var slot in wanted
+                    .Slots()
+                    .Where(slot => _ring.Topology.SinceOf(slot) <= document && _restartOf.GetValueOrDefault(slot) <= restarts)
+            )
             {
                 if (_refilling.Merged(from, slot, knowing.Contains(slot), stood.Contains(slot)))
                 {

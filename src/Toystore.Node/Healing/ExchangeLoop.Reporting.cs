@@ -7,6 +7,19 @@ namespace Toystore.Node.Healing;
 /// <summary>Greetings and reports: the messages between members besides their exchanges.</summary>
 internal sealed partial class ExchangeLoop
 {
+    /// <summary>Greets a member now, unless this node has yet to read its disk or is stopping.</summary>
+    public async Task GreetAsync(NodeId other)
+    {
+        try
+        {
+            await GreetAsync(_isLoaded ? [other] : []);
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        {
+            // the node stops
+        }
+    }
+
     private async Task BeginAsync()
     {
         await GreetAsync(_others);

@@ -42,6 +42,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     private volatile NodeId[] _others;
     private volatile IReadOnlyDictionary<NodeId, Course> _courses; // replaced, never changed
     private readonly TaskCompletionSource _introduced = new(); // only the start of the node waits for it, and goes on at once
+    private volatile bool _isLoaded;
     private Deadline _reportFrom;
     private Deadline _greetFrom;
     private Deadline _tideFrom;
@@ -194,6 +195,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
                 await Task.Delay(_timing.Tick, _time, _stopping.Token);
             }
 
+            _isLoaded = true;
             while (true)
             {
                 if (!_introductions.IsDecided)
@@ -359,6 +361,12 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     // True if the exchange brought some of the data that this node lacked.
     private async Task<bool> ExchangeAsync(NodeId other, Course course)
     {
+        // The other owner may be refilling from this one, and must not count an older disk for that.
+        if (_introductions.MayRevealRollback(other))
+        {
+            await GreetAsync([other]);
+        }
+
         var now = _stillness.Look(course.Shared);
         lock (_lock)
         {

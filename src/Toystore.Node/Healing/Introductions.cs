@@ -66,6 +66,9 @@ internal sealed class Introductions(
     /// </summary>
     public Func<string, ValueTask<bool>> FoundOlder { get; set; } = static _ => new ValueTask<bool>(true);
 
+    /// <summary>Called when the disk turns out to be an older copy after this node has begun to serve from it.</summary>
+    public Action ServedFromOlder { get; set; } = static () => { };
+
     /// <summary>
     /// True while this node may have forgotten a newer topology than the one it has. It serves nothing before it has read the newest one
     /// (docs/protocols/moves.md, rule 3).
@@ -83,6 +86,18 @@ internal sealed class Introductions(
     /// <summary>The greeting that this node sends.</summary>
     public RoundsRequest.Hello Hello => new(marks.IsTold, marks.Mark, mint.Reading, Word);
 
+    /// <summary>True if any member has answered this process.</summary>
+    public bool HasAnyAnswer
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _answered.Count > 0;
+            }
+        }
+    }
+
     private DiskWord Word => new(life.Life, life.Tide, known.IsNew && !life.HasWritten);
 
     /// <summary>True if another member has answered this process.</summary>
@@ -93,6 +108,9 @@ internal sealed class Introductions(
             return _answered.Contains(other);
         }
     }
+
+    /// <summary>True if this node relies on the disk of an earlier process, and a member has yet to say what it remembers of it.</summary>
+    public bool MayRevealRollback(NodeId other) => !known.IsNew && !HasFoundOlderDisk && !HasAnswered(other);
 
     /// <summary>Ends the moment in which other members may say what they remember of this disk.</summary>
     public void Open() => _isOpen = true;
@@ -169,7 +187,13 @@ internal sealed class Introductions(
         }
 
         // This is on the disk before the tide is: until then, the next process would notice the loss as well.
+        var hasServed = MayServe && !known.IsNew && !HasFoundOlderDisk;
         _isInDoubt = true;
+        if (hasServed)
+        {
+            ServedFromOlder();
+        }
+
         Log.DiskIsOlder(logger, from);
         var why = isEmptied ? "its disk was emptied" : "its disk is an older copy of itself";
         if (!await FoundOlder(why) || !await known.LoseAllAsync(why) || !await life.RaiseTideAsync(remembered))

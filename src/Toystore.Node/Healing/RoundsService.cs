@@ -224,7 +224,7 @@ internal sealed class RoundsService
 
             var knowing = _known.KnownOf(slots);
             knowing.ExceptWith(_floors.Lost);
-            return _rounds.TermsFor(slots, _floors.All, knowing);
+            return _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
         }
     }
 
@@ -300,7 +300,8 @@ internal sealed class RoundsService
             settled,
             theirs.Knowing,
             stood,
-            Math.Min(mine.Document, theirs.Document)
+            Math.Min(mine.Document, theirs.Document),
+            mine.RefillRestarts
         );
         var found = refilled.Copy();
         found.IntersectWith(_floors.Lost);

@@ -21,9 +21,8 @@ namespace Toystore.Node.Voting;
 /// </para>
 /// </remarks>
 /// <param name="parts">The parts.</param>
-/// <param name="mint">The source of dots, whose actor names this process in anti-entropy.</param>
 /// <param name="isReady">Returns true once this node knows the newest topology, and that it does not found the cluster.</param>
-internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isReady) : IBackgroundJob
+internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackgroundJob
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
@@ -116,7 +115,6 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
-        DiscardRunningExchanges(again);
         await parts.Known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
     }
 
@@ -149,16 +147,7 @@ internal sealed class VoteRefill(VotingParts parts, DotMint mint, Func<bool> isR
             }
         }
 
-        DiscardRunningExchanges(again);
         parts.Known.NoteChecked(idle, missing, cluster.Epoch.Number, again);
-    }
-
-    private void DiscardRunningExchanges(SlotSet refillAgain)
-    {
-        if (refillAgain.Count > 0)
-        {
-            mint.Abandon(mint.Actor, "the comparisons that began before its votes were copied do not count");
-        }
     }
 
     // Learns the highest ballot of a member. Returns false if it shares any of the slots and does not answer.

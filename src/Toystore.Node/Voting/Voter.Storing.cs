@@ -23,6 +23,10 @@ internal sealed partial class Voter
         {
             chosen[index] = answers[index] is null ? ChosenOf(request.Each[index]) : null;
             answers[index] ??= chosen[index] is null ? SlotAnswer.Of(VoteVerdict.Outvoted) : null;
+            if (chosen[index] is not null && request.Each[index].Vote.Open is not null)
+            {
+                known.NoteStoring(request.Each[index].Slot, request.Each[index].Vote);
+            }
         }
 
         var (group, joined) = (RentGroup(cluster, request), new int[answers.Length]);

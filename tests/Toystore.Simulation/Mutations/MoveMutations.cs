@@ -49,8 +49,8 @@ internal static class MoveMutations
                 ),
                 new Edit(
                     Rounds,
-                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, Math.Min(mine.Document, theirs.Document));",
-                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document));"
+                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, Math.Min(mine.Document, theirs.Document),",
+                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document),"
                 )
             ),
             new(

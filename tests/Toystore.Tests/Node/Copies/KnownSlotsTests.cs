@@ -132,6 +132,27 @@ public sealed class KnownSlotsTests
                 Assert.Equal(StoreWrite.Done, await (await replica.MergeAsync(K, value, Durability.Fsync, completes: false)).Stored);
         });
 
+    [Fact]
+    public void A_restarted_refill_discards_running_exchanges_for_its_own_slots_only() =>
+        Run(
+            async known =>
+            {
+                var both = new SlotSet([Slot.Of(K), Slot.Of("other")]);
+                await known.LoseAsync(both, "a test");
+                var before = known.Restarts;
+                known.NoteChecked(OfK.Copy(), known.Missing, document: 1, refillAgain: OfK.Copy());
+                Assert.Equal([Slot.Of("other")], RefilledByExchangesFrom(before));
+                Assert.Equal([Slot.Of(K)], RefilledByExchangesFrom(known.Restarts));
+
+                Slot[] RefilledByExchangesFrom(int restarts)
+                {
+                    known.Merged(new NodeId(2), both, both, both, restarts: restarts);
+                    return known.Merged(new NodeId(3), both, both, both, restarts: restarts).Slots.ToArray();
+                }
+            },
+            ClusterLevel.Newest
+        );
+
     private static (SlotSet Slots, IReadOnlyList<Key> Damaged) Merge(KnownSlots known, ulong from) =>
         known.Merged(new NodeId(from), OfK, OfK, OfK);
 
@@ -141,7 +162,7 @@ public sealed class KnownSlotsTests
         return Merge(known, 3);
     }
 
-    private static void Run(Func<KnownSlots, Task> scenario) =>
+    private static void Run(Func<KnownSlots, Task> scenario, int level = ClusterLevel.First) =>
         Pump.Run(async loop =>
         {
             var members = Enumerable
@@ -149,7 +170,13 @@ public sealed class KnownSlotsTests
                 .Select(i => new Member(new NodeId((ulong)i), new Endpoint("127.0.0.1", 1000 + i)))
                 .ToList();
             var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), members, new Quorums(3, 2, 2), []);
-            var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), new NodeClock(loop), new FakeLogger());
+            var known = new KnownSlots(
+                new MemoryStore(),
+                new Ring(topology.FoundedAt(level)),
+                new NodeId(1),
+                new NodeClock(loop),
+                new FakeLogger()
+            );
             await known.LoadAsync(default);
             await known.FoundAsync();
             Assert.Equal(0, known.LackingCount);

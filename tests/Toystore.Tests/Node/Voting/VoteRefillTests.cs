@@ -78,8 +78,6 @@ public sealed class VoteRefillTests
             await cluster.PassAsync(60_000);
             Assert.True(cluster.Nodes[wiped].Engine.Known.Knows(Slot.Of("{t}")));
             Assert.Equal("3", await cluster.AskAsync(next, "incr {t}"));
-
-            static Passage OnlyVotes(PeerRequest request) => request is PeerRequest.Votes ? Passage.Deliver : Passage.Refuse;
         });
 
     [Fact]
@@ -144,7 +142,7 @@ public sealed class VoteRefillTests
             cluster.Lose(0, VoteKind.Store, 2, 3);
             cluster.Link(0, 1).Rule = static _ => Passage.LoseRequest;
             _ = cluster.ExecAsync(0, $"decrby {a} 30", $"incrby {b} 30");
-            await cluster.PassAsync(50);
+            await cluster.PassAsync(400); // the hub's read may wait for the silent owner first
             cluster.Crash(0);
             cluster.Crash(2);
             await cluster.StartWithAsync(2, disk: null);
@@ -170,6 +168,87 @@ public sealed class VoteRefillTests
             cluster.Nodes.ForEach(node => node.Engine.Follow(leaving));
             await cluster.PassAsync(5000);
             Assert.Equal(1, await cluster.OpenVotesAsync(0));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_gained_slot_needs_a_fence_if_the_disk_may_have_forgotten_gaining_it(bool isInDoubt) =>
+        TestCluster.Run(VotingWorld.Five with { Members = 4 }, async cluster =>
+        {
+            var slot = Slot.Of(cluster.KeyOf(1, 2, 3));
+            await cluster.PassAsync(3000);
+            var engine = cluster.Nodes[0].Engine;
+            engine.Introductions.MustRead = () => isInDoubt;
+            engine.Follow(cluster.Leaving(3));
+            Assert.True(engine.Known.Missing.All.Contains(slot));
+            Assert.Equal(isInDoubt, engine.Known.Missing.Lost.Contains(slot));
+        });
+
+    [Fact]
+    public void A_slot_that_is_gained_after_a_rollback_still_needs_a_fence_after_a_restart() =>
+        TestCluster.Run(VotingWorld.Five with { Members = 4 }, async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            var node = cluster.Nodes[0];
+            await node.Engine.Known.LoseAllAsync("its disk is an older copy of itself");
+            var restarted = new KnownSlots(node.Store, new Ring(cluster.Leaving(3)), node.Id, node.Clock, node.Log);
+            await restarted.LoadAsync(default);
+            Assert.True(restarted.Missing.Lost.Contains(Slot.Of(cluster.KeyOf(1, 2, 3))));
+        });
+
+    // A refill asks only N - W + 1 = 2 other owners, which could both lack what a mere majority has stored.
+    [Fact]
+    public void An_increment_needs_W_owners_where_that_is_more_than_a_majority() =>
+        TestCluster.Run(FiveOwners with { R = 1, W = 4 }, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "incr {t}");
+            await cluster.PassAsync(3000);
+            cluster.Part(owners[3..]);
+            Assert.NotEqual("2", await cluster.AskAsync(owners[0], "incr {t}"));
+            await cluster.PassAsync(10_000);
+            Assert.Equal("1", await cluster.ReadAsync(owners[0], "{t}", r: 3));
+        });
+
+    // The leader counts its own store, the one that then rots, and one that arrives after the record has been restored.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_increment_whose_record_rots_while_it_is_stored_is_not_lost(bool hasVoted) =>
+        TestCluster.Run(FiveOwners with { Set = static options => options.Timeout = TimeSpan.FromSeconds(30) }, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            var (leader, rotten, late) = (owners[0], owners[3], owners[4]);
+            await cluster.AskAsync(leader, "incr {t}");
+            await cluster.PassAsync(3000);
+            foreach (var other in owners[1..])
+            {
+                cluster.Link(other, leader).Rule = static _ => Passage.Refuse;
+                cluster.Link(leader, other).Rule = request =>
+                    request switch
+                    {
+                        PeerRequest.Votes { Kind: VoteKind.Store } when other != rotten && other != late => Passage.Refuse,
+                        PeerRequest.Votes { Kind: VoteKind.Propose } when other == rotten && !hasVoted => Passage.Refuse,
+                        PeerRequest.Votes or PeerRequest.ReadDigest or PeerRequest.ReadContainer => Passage.Deliver,
+                        _ => Passage.Refuse,
+                    };
+            }
+
+            cluster.Link(leader, late).Hold();
+            var second = cluster.AskAsync(leader, "incr {t}");
+            await cluster.PassAsync(200);
+            await cluster.Nodes[rotten].Store.CorruptAsync("{t}");
+            await cluster.ReadAsync(rotten, "{t}");
+            await cluster.PassAsync(200);
+            cluster.Link(leader, late).Release();
+            Assert.Equal("2", await second);
+            cluster.Isolate(leader);
+            cluster.Isolate(late);
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[rotten].GetAsync("{t}", new ReadOptions { Sloppy = false }));
+            cluster.Heal();
+            await cluster.PassAsync(60_000);
+            Assert.Equal("2", await cluster.ReadAsync(rotten, "{t}", r: 5));
         });
 
     [Fact]
@@ -263,6 +342,8 @@ public sealed class VoteRefillTests
             await cluster.PassAsync(5000);
             Assert.Equal(1, await cluster.OpenVotesAsync(1));
         });
+
+    private static Passage OnlyVotes(PeerRequest request) => request is PeerRequest.Votes ? Passage.Deliver : Passage.Refuse;
 
     private static void BlockRecovery(TestCluster cluster)
     {
