@@ -68,6 +68,7 @@ internal sealed class JobParts
         )
         {
             Events = new LeaderEvents(seams.Log, seams.Time),
+            Ahead = seams.BallotsAhead,
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader));

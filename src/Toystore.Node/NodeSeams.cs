@@ -13,6 +13,7 @@ using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
 using Toystore.Storage;
 
 namespace Toystore.Node;
@@ -104,6 +105,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
     public int PromptHintsMax { get; init; } = DefaultPromptHintsMax;
+
+    /// <inheritdoc cref="AheadOptions"/>
+    public AheadOptions BallotsAhead { get; init; } = new();
 
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();

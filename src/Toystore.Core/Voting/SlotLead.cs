@@ -34,7 +34,7 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     public bool HasEnded
     {
         get => Volatile.Read(ref field);
-        private set => Volatile.Write(ref field, value);
+        private set => Interlocked.Exchange(ref field, value);
     }
 
     /// <summary>True if no proposal is under way.</summary>
@@ -93,8 +93,15 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     /// <summary>Begins the next proposal. Returns false if one is under way, or the ballot has ended.</summary>
     public bool TryPropose()
     {
-        if (HasEnded || Interlocked.Exchange(ref _isProposing, 1) == 1)
+        if (Interlocked.Exchange(ref _isProposing, 1) == 1)
         {
+            return false;
+        }
+
+        // In this order, so that a lender that ends the ballot and then finds it idle has not missed a proposal (rule 7).
+        if (HasEnded)
+        {
+            Withdraw();
             return false;
         }
 

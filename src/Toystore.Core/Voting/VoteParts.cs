@@ -37,7 +37,7 @@ internal static class VoteParts
     }
 
     /// <summary>Writes a vote. <paramref name="lists"/>: the lists of slots that were written before it.</summary>
-    public static void Vote(this ByteWriter to, in SlotVote vote, List<ProposedSlot[]> lists)
+    public static void Vote(this ByteWriter to, in SlotVote vote, SlotLists lists)
     {
         to.Ballot(vote.Ballot);
         to.Number(vote.Number);
@@ -79,16 +79,15 @@ internal static class VoteParts
     }
 
     // 0 stands for no list, and n for the n-th one, which follows if it is new.
-    private static void WriteSlots(ByteWriter to, ProposedSlot[] slots, List<ProposedSlot[]> lists)
+    private static void WriteSlots(ByteWriter to, ProposedSlot[] slots, SlotLists lists)
     {
-        if (slots.Length == 0 || lists.Contains(slots))
+        var isNew = lists.TryAdd(slots, out var number);
+        to.Count(number);
+        if (!isNew)
         {
-            to.Count(lists.IndexOf(slots) + 1);
             return;
         }
 
-        lists.Add(slots);
-        to.Count(lists.Count);
         to.Count(slots.Length);
         foreach (var (slot, ballot) in slots)
         {

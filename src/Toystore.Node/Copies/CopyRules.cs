@@ -102,6 +102,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         var seen = write.Covers is Coverage.Seen or Coverage.Read ? write.Seen : write.Seen.Join(held.Context);
         mint.Observe(held.Context);
         var dot = mint.MintForVote(seen);
+        Invariant.Require(dot.Actor != mint.Actor, "voted records have an actor of their own (atomic.md, rule 11)");
         return LocalWrite.Kept(Container.Empty.Put(SiblingOf(write, dot), seen), dot) with { Seen = seen };
     }
 

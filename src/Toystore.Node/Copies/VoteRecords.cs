@@ -52,7 +52,7 @@ internal static class VoteRecords
     {
         var bytes = Begin((int)votes.Sum(static each => VoteParts.SizeBound(each.Vote)));
         var to = new ByteWriter(bytes);
-        var lists = new List<ProposedSlot[]>();
+        var lists = new SlotLists();
         to.Count(votes.Count);
         foreach (var (slot, vote) in votes)
         {

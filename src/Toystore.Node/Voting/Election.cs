@@ -33,7 +33,14 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
     /// <summary>Adds a slot. <paramref name="last"/>: the node that may be leading it; <c>default</c> if none is known.</summary>
     public void Add(Slot slot, NodeId last) =>
-        _all.Add(new Candidate(slot) { Rival = last, Released = last == cluster.Self ? last : default });
+        _all.Add(
+            new Candidate(slot)
+            {
+                LastLeader = last,
+                Rival = last,
+                Released = last == cluster.Self ? last : default,
+            }
+        );
 
     /// <summary>Gives each slot its result.</summary>
     public async Task RunAsync()
@@ -188,8 +195,11 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         {
             slot.Claim = new SlotLead(slot.Slot, slot.Ballot, found);
             parts.Log.NoteLeader(slot.Slot, leader);
-            parts.Metrics.CountElection(isTakeover: found != default);
-            if (found != default)
+
+            // A hub returns unused slots and borrows them again all day long, which must not look like leaders that keep changing.
+            var isTakeover = found != default && !(isForHub && slot.LastLeader == leader);
+            parts.Metrics.CountElection(isTakeover);
+            if (isTakeover)
             {
                 parts.Events.NoteTakeover(slot.Slot, leader);
             }
@@ -203,6 +213,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     private sealed class Candidate(Slot slot)
     {
         public readonly Slot Slot = slot;
+        public NodeId LastLeader;
         public NodeId Rival; // the node to ask to yield
         public NodeId Via; // an owner that hears the rival
         public NodeId Released;

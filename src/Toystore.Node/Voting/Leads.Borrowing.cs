@@ -12,36 +12,24 @@ internal sealed partial class Leads
 {
     private const int LoanRoundsMax = 3;
 
-    private Task _borrowing = Task.CompletedTask;
-
     private async Task<Dictionary<Slot, Claim>> BorrowAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
-        // One at a time: conditional writes of one round may each need a recovery, and these may have slots in common.
-        var over = new TaskCompletionSource();
-        await Interlocked.Exchange(ref _borrowing, over.Task);
-        try
+        var claims = await GetLoansAsync(cluster, slots.ToDictionary(static slot => slot, static _ => default(SlotBallot)), deadline);
+        for (var rounds = 0; rounds < LoanRoundsMax && NeededToRecover(cluster, slots) is { Count: > 0 } others; rounds++)
         {
-            var claims = await GetLoansAsync(cluster, slots.ToDictionary(static slot => slot, static _ => default(SlotBallot)), deadline);
-            for (var rounds = 0; rounds < LoanRoundsMax && NeededToRecover(cluster, slots) is { Count: > 0 } others; rounds++)
+            var loans = await GetLoansAsync(cluster, others, deadline);
+            slots.ForEach(slot => claims[slot] = loans.GetValueOrDefault(slot, claims[slot]));
+            if (loans.Values.All(static loan => loan.Lead is null))
             {
-                var loans = await GetLoansAsync(cluster, others, deadline);
-                slots.ForEach(slot => claims[slot] = loans.GetValueOrDefault(slot, claims[slot]));
-                if (loans.Values.All(static loan => loan.Lead is null))
-                {
-                    break;
-                }
+                break;
             }
+        }
 
-            await RecoverAsync(cluster, claims, deadline);
-            return claims;
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        await RecoverAsync(cluster, claims, deadline);
+        return claims;
     }
 
-    /// <summary>Gives a borrowed slot back. Only for the work of the hub's queue, once that is done with the slot's keys.</summary>
+    /// <summary>Gives a borrowed slot back. Only for work that has the slot, and is done with its keys.</summary>
     public void Return(Slot slot)
     {
         if (queues.IsBorrowed(slot))
@@ -56,10 +44,14 @@ internal sealed partial class Leads
     // Returns the slots without which some of these cannot be recovered, each with the ballot that its loan has to exceed.
     private Dictionary<Slot, SlotBallot> NeededToRecover(ClusterSnapshot cluster, List<Slot> slots)
     {
-        var (needed, names) = (new Dictionary<Slot, SlotBallot>(), new HashSet<ProposedSlot[]>());
+        var (needed, names) = (new Dictionary<Slot, SlotBallot>(), new HashSet<(ulong Name, ProposedSlot[] Slots)>());
         foreach (var lead in slots.Select(slot => Held(cluster, slot)))
         {
-            if (lead is { SlotsToRecover: { Length: > 0 } all } && names.Add(all) && lead.PlanRecovery(slot => Held(cluster, slot)) is null)
+            if (
+                lead is { SlotsToRecover: { Length: > 0 } all }
+                && names.Add((lead.Found!.Value.Open!.Name, all))
+                && lead.PlanRecovery(slot => Held(cluster, slot)) is null
+            )
             {
                 foreach (var (slot, ballot) in all.Where(each => !(Held(cluster, each.Slot)?.Ballot > each.Ballot)))
                 {
@@ -107,17 +99,29 @@ internal sealed partial class Leads
                 standingOf = loans is null ? standingOf.With(lender.Key!.Value, Standing.Declining) : standingOf;
                 foreach (var (slot, loan) in lender.Zip(loans ?? []))
                 {
-                    Interlocked.Exchange(ref All[slot.Index], loan.Lead)?.End();
-                    claims[slot] = loan;
-                    if (loan.Lead is not null)
-                    {
-                        parts.Events.NoteLoan(slot);
-                    }
+                    claims[slot] = Accept(slot, loan);
                 }
             }
         }
 
         return claims;
+    }
+
+    // A slot that is in no round may have been given up while its loan was under way.
+    private Claim Accept(Slot slot, Claim loan)
+    {
+        if (!queues.IsBorrowed(slot))
+        {
+            return Refusals.NoLeader;
+        }
+
+        Replace(slot, loan.Lead);
+        if (loan.Lead is not null)
+        {
+            parts.Events.NoteLoan(slot);
+        }
+
+        return loan;
     }
 
     // Returns null if another lender is to be asked.

@@ -10,14 +10,19 @@ namespace Toystore.Node.Voting;
 
 /// <summary>
 /// The ballots that this node holds, and the ways to get one (docs/protocols/atomic.md). A slot gets its ballot when an atomic operation
-/// first needs it. Only the work whose turn it is in a slot's queue may use the slot's lead, or replace it.
+/// first needs it, or ahead of that. Only the work whose turn it is in a slot's queue may run operations under the slot's lead.
 /// </summary>
 internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
 {
+    private const int ElectionsMax = 8; // so that a few which wait for a silent node do not hold up the rest
     private static readonly TimeSpan BetweenElections = TimeSpan.FromMilliseconds(25);
 
     private readonly ConcurrentDictionary<Slot, bool> _wanted = new();
     private SlotLead?[]? _leads; // by slot
+    private ClaimQueue? _elections;
+    private ClaimQueue? _loans;
+
+    private TimeSpan ClaimTimeout => parts.Coordination.Limits.Timeout * 3 / 4;
 
     private SlotLead?[] All => _leads ?? Interlocked.CompareExchange(ref _leads, new SlotLead?[Slot.Count], null) ?? _leads;
 
@@ -78,19 +83,26 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     /// Makes this node the leader of some slots, and recovers them: of its own, or of any if it acts <paramref name="asHub"/>. Tries for
     /// most of a timeout while the owners are busy or rivals interfere, unless the topology changes.
     /// </summary>
-    public async Task<Dictionary<Slot, Claim>> ClaimAsync(ClusterSnapshot cluster, List<Slot> slots, bool asHub, Deadline? until = null)
+    public async Task<Dictionary<Slot, Claim>> ClaimAsync(ClusterSnapshot cluster, List<Slot> slots, bool asHub)
     {
-        var (claims, deadline) = (
-            new Dictionary<Slot, Claim>(),
-            until ?? Deadline.After(parts.Coordination.Limits.Timeout * 3 / 4, parts.Time)
-        );
+        var claims = await ClaimUntilAsync(cluster, slots, asHub, Deadline.After(ClaimTimeout, parts.Time));
+        NoteDemand(cluster, claims, asHub);
+        return claims;
+    }
+
+    // The hub makes one attempt at a time, since the recoveries of different slots may need the same other slots.
+    private ClaimQueue QueueOf(bool asHub) =>
+        asHub
+            ? LazyInitializer.EnsureInitialized(ref _loans, () => new ClaimQueue(attemptsMax: 1, BorrowAsync, parts.Time))
+            : LazyInitializer.EnsureInitialized(ref _elections, () => new ClaimQueue(ElectionsMax, TakeAsync, parts.Time));
+
+    private async Task<Dictionary<Slot, Claim>> ClaimUntilAsync(ClusterSnapshot cluster, List<Slot> slots, bool asHub, Deadline deadline)
+    {
+        var claims = new Dictionary<Slot, Claim>();
         while (true)
         {
-            foreach (var (slot, claim) in await (asHub ? BorrowAsync(cluster, slots, deadline) : TakeAsync(cluster, slots, deadline)))
-            {
-                claims[slot] = claim;
-            }
-
+            var results = await QueueOf(asHub).AttemptAsync(cluster, slots, deadline.Remaining(parts.Time));
+            slots.ForEach(slot => claims[slot] = results[slot]);
             slots = slots.FindAll(slot => claims[slot].Refusal == Refusals.NoLeader && (asHub || cluster.Owns(slot)));
             if (
                 slots.Count == 0
@@ -112,7 +124,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         await election.RunAsync();
         foreach (var (slot, claim) in election.Claims)
         {
-            (claims[slot], All[slot.Index]) = (claim, claim.Lead);
+            claims[slot] = claim;
+            Replace(slot, claim.Lead);
         }
 
         // Only the hub can recover a proposal for several slots. It borrows the lead.
@@ -123,6 +136,16 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
 
         await RecoverAsync(cluster, claims, deadline);
         return claims;
+    }
+
+    private void Replace(Slot slot, SlotLead? lead)
+    {
+        if (Interlocked.Exchange(ref All[slot.Index], lead) is { } last)
+        {
+            last.End();
+            Invariant.Require(last.Ballot != lead?.Ballot, "a ballot is handed over only once (rule 7)");
+            lead?.MustRead = last.MustRead;
+        }
     }
 
     private SlotLead? Held(ClusterSnapshot cluster, Slot slot) =>
@@ -152,9 +175,10 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             .OfType<SlotLead>()
             .Where(static lead => !lead.IsRecovered)
             .ToList();
+        var plans = new RecoveryPlans(slot => Held(cluster, slot));
         foreach (var lead in unrecovered)
         {
-            if (!outcomes.ContainsKey(lead) && lead.PlanRecovery(slot => Held(cluster, slot)) is { } plan)
+            if (!outcomes.ContainsKey(lead) && plans.Of(lead) is { } plan)
             {
                 var (proposal, outcome) = (RecoveryOf(lead, plan, deadline), new AwaitedOutcome());
                 proposer.Add(proposal, outcome);
@@ -164,7 +188,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         }
 
         proposer.Run();
-        await Task.WhenAll(outcomes.Values.Select(static async outcome => await outcome));
+        await Task.WhenAll(outcomes.Values.Distinct().Select(static async outcome => await outcome));
         foreach (var lead in unrecovered.Where(static lead => !lead.IsRecovered))
         {
             claims[lead.Slot] = outcomes.TryGetValue(lead, out var outcome)
@@ -210,7 +234,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         while (true)
         {
             var cluster = parts.Coordination.Cluster.Now;
-            var claims = await ClaimAsync(cluster, slots, asHub: queues.IsBorrowed(slots[0]), proposal.Deadline);
+            var claims = await ClaimUntilAsync(cluster, slots, asHub: queues.IsBorrowed(slots[0]), proposal.Deadline);
             var fates = proposal.Parts.ConvertAll(part => claims[part.Slot].Lead?.FateOf(proposal.Name, part.Vote.Ballot));
             if (fates.Contains(ProposalFate.Stored) || fates.Contains(ProposalFate.NeverChosen))
             {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Toystore.Core;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
@@ -64,6 +65,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     // Ends a proposal, and returns false, if one of its ballots has ended or has a proposal under way.
     private bool TryBegin(Proposal proposal)
     {
+        Invariant.Require(proposal.IsVoted || !proposal.HasRecords, "all changes of a round are voted on (rule 5)");
+        Invariant.Require(!(proposal.IsRecovery && proposal.NeedsRoom), "a recovery needs no free space (rule 12)");
         var begun = 0;
         while (
             begun < proposal.Parts.Count

@@ -1,3 +1,4 @@
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
@@ -13,12 +14,15 @@ namespace Toystore.Node.Voting;
 /// <param name="time">The clock.</param>
 internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProvider time) : IBackgroundJob
 {
+    private const int RecoveriesMax = 256;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan OpenMax = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake = new();
     private readonly Dictionary<Slot, Task> _recovering = [];
+    private readonly Queue<Slot> _waiting = [];
+    private readonly SlotSet _due = new(); // the slots that wait or are being recovered
     private Task _loop = Task.CompletedTask;
 
     /// <inheritdoc/>
@@ -46,20 +50,39 @@ internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProv
                 await (log.AnyRecords ? default : _wake.WaitAsync());
                 await Task.Delay(Pause, time, _stopping.Token);
                 await log.DeleteDroppedAsync();
-                foreach (var (slot, _) in _recovering.Where(static each => each.Value.IsCompleted).ToList())
-                {
-                    _recovering.Remove(slot);
-                }
-
-                foreach (var slot in log.TakeOld(OpenMax).Where(slot => !_recovering.ContainsKey(slot)))
-                {
-                    _recovering[slot] = recover(slot);
-                }
+                RecoverOldVotes();
             }
         }
         catch (OperationCanceledException)
         {
             // The node stops.
+        }
+    }
+
+    private void RecoverOldVotes()
+    {
+        foreach (var (slot, _) in _recovering.Where(static each => each.Value.IsCompleted).ToList())
+        {
+            _recovering.Remove(slot);
+            _due.Remove(slot);
+        }
+
+        foreach (var slot in log.TakeOld(OpenMax).Where(_due.Add))
+        {
+            _waiting.Enqueue(slot);
+        }
+
+        while (_recovering.Count < RecoveriesMax && _waiting.TryDequeue(out var slot))
+        {
+            // The recovery of one slot usually finishes all slots of its proposal.
+            if (log.VoteOf(slot).Open is null)
+            {
+                _due.Remove(slot);
+            }
+            else
+            {
+                _recovering[slot] = recover(slot);
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
@@ -121,6 +122,7 @@ internal sealed partial class Voter
         }
 
         var local = await parts.Replica.MergeTogetherAsync(places, arrived, durability, question.IsKnown);
+        Invariant.Require(local.Each[0].Refusal != CopyRefusal.TooLow, "marks never refuse chosen records (rule 9)");
         return local.Each[0].Refusal == CopyRefusal.Overtaken ? VoteVerdict.Overtaken : VoteLog.VerdictOf(await local.FinishAsync());
     }
 }

@@ -60,6 +60,15 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
                 _ => ShowAsync(request, missing, answers),
             }
         );
+        for (var index = 0; index < answers.Length; index++)
+        {
+            var counts = answers[index]!.Verdict == VoteVerdict.Yes;
+            Invariant.Require(
+                !counts || !missing.Lost.Contains(request.Each[index].Slot),
+                "an owner that has lost votes does not count (rule 10)"
+            );
+        }
+
         return new PeerReply.Votes(answers!, log.Highest, marks.Mark);
     }
 

@@ -9,7 +9,7 @@ internal sealed class VotingMetrics
     private long _takeovers;
     private long _recoveries;
 
-    /// <summary>Counts a ballot that a quorum has promised. <paramref name="isTakeover"/>: true if the slot has had one before.</summary>
+    /// <summary>Counts a ballot that a quorum has promised. <paramref name="isTakeover"/>: true if it replaces a leader.</summary>
     public void CountElection(bool isTakeover)
     {
         Interlocked.Increment(ref _elections);

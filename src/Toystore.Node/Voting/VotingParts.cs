@@ -21,6 +21,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>The log of changes of leadership.</summary>
     public required LeaderEvents Events { get; init; }
 
+    /// <inheritdoc cref="AheadOptions"/>
+    public required AheadOptions Ahead { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Time => Coordination.Time;
 

@@ -17,6 +17,7 @@ internal static class VotingMutations
     private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
     private const string Parts = "src/Toystore.Node/Voting/VotingParts.cs";
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
+    private const string Ahead = "src/Toystore.Node/Voting/Leads.Ahead.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
     private const string Authority = "src/Toystore.Node/Rounds/Authority.cs";
     private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
@@ -99,6 +100,15 @@ internal static class VotingMutations
                 "no-recovery",
                 "A new leader ignores the open vote that its promises show.",
                 new Edit(Lead, "if (Found?.Open is not { Name: > 0 } open)", "if (Found?.Open is not { Name: > 0 } open || IsPlanted)")
+            ),
+            new(
+                "ahead-without-recovery",
+                "An owner takes a ballot ahead of its use, and does not recover the slot.",
+                new Edit(
+                    Ahead,
+                    "using var hold = queues.TryHold(slots);",
+                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(ClaimTimeout, parts.Time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); Replace(won, claim.Lead); } }"
+                )
             ),
             new(
                 "no-empty-proposal",

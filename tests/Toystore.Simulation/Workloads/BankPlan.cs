@@ -1,4 +1,6 @@
 using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Voting;
 
 namespace Toystore.Simulation.Workloads;
 
@@ -28,6 +30,19 @@ internal sealed record BankPlan
 
     /// <summary>True if a <see cref="NoteClient"/> runs beside each client.</summary>
     public bool HasNotes { get; init; }
+
+    /// <summary>
+    /// The nodes' settings for getting ballots ahead. In half of the banks, one or two new slots make a node get those of all accounts.
+    /// </summary>
+    public AheadOptions BallotsAhead =>
+        Salt % 2 == 0
+            ? new AheadOptions()
+            : new AheadOptions
+            {
+                Threshold = Salt % 4 == 1 ? 1 : 2,
+                SlotsAtOnce = 2,
+                Slots = [.. Enumerable.Range(0, Slots).Select(account => Slot.Of(LedgerOf(account))).Distinct()],
+            };
 
     /// <summary>Returns the hash with an account's balance, and a field for each transfer that it has had.</summary>
     public Key LedgerOf(int account) => KeyOf(account, "ledger");

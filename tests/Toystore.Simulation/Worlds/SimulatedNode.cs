@@ -146,6 +146,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                             PromptHintsMax = world.Shape.PromptHintsMax,
+                            BallotsAhead = world.Shape.Bank?.BallotsAhead ?? new(),
                             Reads = (decree, read) => isBefore && !ReleaseBefore.Understands(decree) ? null : world.Read(decree, read),
                             Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                             Process = () => new ProcessFigures(index + 1, 0, 0, 0),

@@ -42,7 +42,7 @@ internal abstract partial record PeerRequest
         internal override void Write(FrameWriter frame)
         {
             var to = new ByteWriter(frame);
-            var lists = new List<ProposedSlot[]>();
+            var lists = new SlotLists();
             to.U8((byte)Kind);
             to.U64(Leader.Value);
             to.U8((byte)Durability);
@@ -138,12 +138,20 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>Returns an upper bound for the lists of slots in some votes, in bytes.</summary>
-    internal static long SlotListsBound(IEnumerable<SlotVote> votes) =>
-        votes
-            .Where(static vote => vote.Open is { Slots.Length: > 0 })
-            .Select(static vote => vote.Open!.Slots)
-            .Distinct()
-            .Sum(static slots => 30L * slots.Length);
+    internal static long SlotListsBound(IEnumerable<SlotVote> votes)
+    {
+        var lists = new SlotLists();
+        var bytes = 0L;
+        foreach (var vote in votes)
+        {
+            if (vote.Open is { } open && lists.TryAdd(open.Slots, out _))
+            {
+                bytes += 30L * open.Slots.Length;
+            }
+        }
+
+        return bytes;
+    }
 }
 
 /// <content>The replies about ballots and votes.</content>
@@ -167,7 +175,7 @@ internal abstract partial record PeerReply
         internal override void Write(FrameWriter frame)
         {
             var to = new ByteWriter(frame);
-            var lists = new List<ProposedSlot[]>();
+            var lists = new SlotLists();
             to.Number(Highest);
             to.U64(Mark.Value);
             to.Count(Each.Length);

@@ -1,0 +1,16 @@
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Voting;
+
+/// <summary>The settings for getting ballots ahead of their use. The simulator lowers them, so that its few keys are affected.</summary>
+internal sealed record AheadOptions
+{
+    /// <summary>The number of new slots after which a node gets all the others (see <see cref="SlotDemand"/>).</summary>
+    public int Threshold { get; init; } = 256;
+
+    /// <summary>The number of slots in one election or loan. Their jobs wait for it.</summary>
+    public int SlotsAtOnce { get; init; } = 512;
+
+    /// <summary>The slots that are considered; all by default.</summary>
+    public IEnumerable<Slot> Slots { get; init; } = Enumerable.Range(0, Slot.Count).Select(static index => new Slot((ushort)index));
+}

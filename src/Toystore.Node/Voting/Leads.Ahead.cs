@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Voting;
+
+/// <content>
+/// Gets ballots ahead of their use, once a program keeps bringing new slots: an owner those of all slots that it would lead, and the hub
+/// all there are. These are ordinary elections and loans, so safety does not depend on this file (docs/protocols/atomic.md).
+/// </content>
+internal sealed partial class Leads
+{
+    private readonly SlotDemand _ownDemand = new(parts.Ahead.Threshold, parts.Time);
+    private readonly SlotDemand _hubDemand = new(parts.Ahead.Threshold, parts.Time);
+    private int _isClaimingAhead;
+
+    private void NoteDemand(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, bool asHub)
+    {
+        var won = claims.Where(static each => each.Value.Lead is not null).Select(static each => each.Key);
+        if ((asHub ? _hubDemand : _ownDemand).Add(won) && Interlocked.Exchange(ref _isClaimingAhead, 1) == 0)
+        {
+            _ = ClaimAheadAsync(cluster, asHub);
+        }
+    }
+
+    // Stops at the first trouble. If the demand lasts, it begins again with the slots that are left.
+    private async Unawaited ClaimAheadAsync(ClusterSnapshot cluster, bool asHub)
+    {
+        try
+        {
+            Activity.Current = null;
+            await Task.Yield(); // the job that has asked goes first
+            var batches = parts
+                .Ahead.Slots.GroupBy(slot => FirstReachableOwner(cluster, slot))
+                .Where(ofOwner => asHub || ofOwner.Key == cluster.Self)
+                .SelectMany(ofOwner => ofOwner.Where(slot => IsWorthClaiming(cluster, slot, asHub)).Chunk(parts.Ahead.SlotsAtOnce));
+            foreach (var slots in batches)
+            {
+                if (!MayClaimAhead(cluster) || !await (asHub ? TryBorrowAheadAsync(cluster, slots) : TryTakeAheadAsync(cluster, slots)))
+                {
+                    return;
+                }
+
+                await Task.Yield(); // this thread serves sockets too
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _isClaimingAhead, 0);
+        }
+    }
+
+    private NodeId FirstReachableOwner(ClusterSnapshot cluster, Slot slot)
+    {
+        foreach (var owner in cluster.Ring.Owners(slot))
+        {
+            if (parts.Coordination.Leaders.CanReach(owner))
+            {
+                return owner;
+            }
+        }
+
+        return default;
+    }
+
+    // The ballot of a moving slot would soon be void.
+    private bool IsWorthClaiming(ClusterSnapshot cluster, Slot slot, bool asHub)
+    {
+        var isReady = ReadyFor(cluster, slot) is not null;
+        var isLacking = asHub ? !(isReady && queues.IsBorrowed(slot)) : !isReady && !queues.IsBorrowed(slot) && !IsAlone(cluster, slot);
+        return isLacking && cluster.Ring.IsSettled(slot) && parts.TooFew(cluster, slot) is null;
+    }
+
+    private bool MayClaimAhead(ClusterSnapshot cluster) =>
+        ReferenceEquals(cluster, parts.Coordination.Cluster.Now)
+        && parts.Coordination is { IsClosed: false, Handover.IsClosed: false, Store.Writable: StoreWrite.Done };
+
+    // Skips the slots that are in a round, since that may hold an election of its own. Returns false if a slot was refused.
+    private async Task<bool> TryTakeAheadAsync(ClusterSnapshot cluster, Slot[] slots)
+    {
+        using var hold = queues.TryHold(slots);
+        var claims = await QueueOf(asHub: false).AttemptAsync(cluster, hold.Slots, ClaimTimeout);
+        return hold.Slots.All(slot => claims[slot].Refusal is null);
+    }
+
+    // Returns false if a slot was refused, or if another hub has one.
+    private async Task<bool> TryBorrowAheadAsync(ClusterSnapshot cluster, Slot[] slots)
+    {
+        var claims = await QueueOf(asHub: true).AttemptAsync(cluster, slots, ClaimTimeout);
+        var failed = Array.FindAll(slots, slot => claims[slot].Lead is null);
+        await Task.WhenAll(failed.Select(slot => queues.BetweenRoundsAsync(slot, () => ReturnUnlessReady(slot))));
+        return failed.Length == 0;
+    }
+
+    private bool ReturnUnlessReady(Slot slot)
+    {
+        var isUseless = queues.IsBorrowed(slot) && ReadyFor(parts.Coordination.Cluster.Now, slot) is null;
+        if (isUseless)
+        {
+            Return(slot);
+        }
+
+        return isUseless;
+    }
+}
