@@ -25,19 +25,20 @@ internal sealed class ClaimQueue(
     private int _running;
 
     /// <summary>
-    /// Makes one attempt for some slots. The timeout begins with the attempt. The result may have other callers' slots too.
+    /// Makes one attempt for some slots. The timeout begins with the attempt. <paramref name="mayShare"/>: false if other callers
+    /// must not depend on these slots.
     /// </summary>
-    public Task<Dictionary<Slot, Claim>> AttemptAsync(ClusterSnapshot cluster, IReadOnlyCollection<Slot> slots, TimeSpan timeout)
+    public Task<ClaimAttempt> AttemptAsync(ClusterSnapshot cluster, IReadOnlyCollection<Slot> slots, TimeSpan timeout, bool mayShare)
     {
         Batch batch;
         lock (_lock)
         {
-            if (_waiting is [.., var last] && ReferenceEquals(last.Cluster, cluster) && last.Slots.Count + slots.Count <= SharedSlotsMax)
+            if (mayShare && _waiting.Find(each => each.HasRoomFor(cluster, slots.Count)) is { } shared)
             {
-                return last.Join(slots, timeout);
+                return shared.Join(slots, timeout);
             }
 
-            batch = new Batch(cluster);
+            batch = new Batch(cluster, mayShare);
             if (_running == attemptsMax)
             {
                 _waiting.Add(batch);
@@ -58,8 +59,9 @@ internal sealed class ClaimQueue(
         {
             try
             {
+                var began = time.GetTimestamp();
                 var claims = await attempt(batch.Cluster, [.. batch.Slots.Distinct()], Deadline.After(batch.Timeout, time));
-                batch.Callers.ForEach(caller => caller.SetResult(claims));
+                batch.Callers.ForEach(caller => caller.SetResult(new ClaimAttempt(claims, began)));
             }
             catch (Exception problem)
             {
@@ -85,7 +87,7 @@ internal sealed class ClaimQueue(
         }
     }
 
-    private sealed class Batch(ClusterSnapshot cluster)
+    private sealed class Batch(ClusterSnapshot cluster, bool isShared)
     {
         public ClusterSnapshot Cluster => cluster;
 
@@ -94,9 +96,12 @@ internal sealed class ClaimQueue(
         public TimeSpan Timeout { get; private set; }
 
         // Each caller has its own task, since a task continues only its first awaiter on the same thread.
-        public List<TaskCompletionSource<Dictionary<Slot, Claim>>> Callers { get; } = [];
+        public List<TaskCompletionSource<ClaimAttempt>> Callers { get; } = [];
 
-        public Task<Dictionary<Slot, Claim>> Join(IEnumerable<Slot> slots, TimeSpan timeout)
+        public bool HasRoomFor(ClusterSnapshot other, int slots) =>
+            isShared && ReferenceEquals(cluster, other) && Slots.Count + slots <= SharedSlotsMax;
+
+        public Task<ClaimAttempt> Join(IEnumerable<Slot> slots, TimeSpan timeout)
         {
             Slots.AddRange(slots);
             Timeout = timeout > Timeout ? timeout : Timeout;
@@ -105,3 +110,8 @@ internal sealed class ClaimQueue(
         }
     }
 }
+
+/// <summary>The result of an attempt of a <see cref="ClaimQueue"/>.</summary>
+/// <param name="Claims">The claim of each slot, including those of other callers.</param>
+/// <param name="Began">The timestamp at which the attempt left the queue.</param>
+internal readonly record struct ClaimAttempt(Dictionary<Slot, Claim> Claims, long Began);

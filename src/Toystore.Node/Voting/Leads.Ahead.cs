@@ -82,14 +82,22 @@ internal sealed partial class Leads
     private async Task<bool> TryTakeAheadAsync(ClusterSnapshot cluster, Slot[] slots)
     {
         using var hold = queues.TryHold(slots);
-        var claims = await QueueOf(asHub: false).AttemptAsync(cluster, hold.Slots, ClaimTimeout);
+        var (claims, _) = await QueueOf(asHub: false).AttemptAsync(cluster, hold.Slots, ClaimTimeout, mayShare: false);
         return hold.Slots.All(slot => claims[slot].Refusal is null);
     }
 
-    // Returns false if a slot was refused, or if another hub has one.
+    // Skips the slots that are in an owner's round here, since all loans would wait for it. Returns false unless it gets the others.
     private async Task<bool> TryBorrowAheadAsync(ClusterSnapshot cluster, Slot[] slots)
     {
-        var claims = await QueueOf(asHub: true).AttemptAsync(cluster, slots, ClaimTimeout);
+        Task marking;
+        using (var hold = queues.TryHold(slots))
+        {
+            slots = [.. slots.Where(queues.IsBorrowed), .. hold.Slots];
+            marking = Task.WhenAll(hold.Slots.Select(queues.BorrowAsync)); // it takes effect as the hold ends
+        }
+
+        await marking;
+        var (claims, _) = await QueueOf(asHub: true).AttemptAsync(cluster, slots, ClaimTimeout, mayShare: false);
         var failed = Array.FindAll(slots, slot => claims[slot].Lead is null);
         await Task.WhenAll(failed.Select(slot => queues.BetweenRoundsAsync(slot, () => ReturnUnlessReady(slot))));
         return failed.Length == 0;

@@ -99,10 +99,16 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     private async Task<Dictionary<Slot, Claim>> ClaimUntilAsync(ClusterSnapshot cluster, List<Slot> slots, bool asHub, Deadline deadline)
     {
         var claims = new Dictionary<Slot, Claim>();
-        while (true)
+        var queued = parts.Time.GetTimestamp();
+        for (var isFirst = true; ; isFirst = false)
         {
-            var results = await QueueOf(asHub).AttemptAsync(cluster, slots, deadline.Remaining(parts.Time));
-            slots.ForEach(slot => claims[slot] = results[slot]);
+            var attempt = await QueueOf(asHub).AttemptAsync(cluster, slots, deadline.Remaining(parts.Time), mayShare: true);
+            if (isFirst)
+            {
+                deadline = new Deadline(deadline.Timestamp + (attempt.Began - queued)); // the time begins with the first attempt
+            }
+
+            slots.ForEach(slot => claims[slot] = attempt.Claims[slot]);
             slots = slots.FindAll(slot => claims[slot].Refusal == Refusals.NoLeader && (asHub || cluster.Owns(slot)));
             if (
                 slots.Count == 0

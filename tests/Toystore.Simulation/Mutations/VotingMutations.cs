@@ -32,6 +32,7 @@ internal static class VotingMutations
         ["numbers-not-compared"] = "SlotAcceptorTests",
         ["dropped-when-stored-here"] = "VoteRefillTests",
         ["no-empty-proposal"] = "LeaderChangeTests",
+        ["ahead-without-recovery"] = "ManySlotsTests",
         ["old-ballot-is-evidence"] = "SlotLeadTests",
         ["floors-ignore-votes"] = "VoteRefillTests",
         ["votes-ignore-marks"] = "VoteRefillTests",

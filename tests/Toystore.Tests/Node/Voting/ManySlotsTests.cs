@@ -41,7 +41,10 @@ public sealed class ManySlotsTests
         {
             const string Move = """
                 for _, job in ipairs(redis.call('spop', KEYS[1], 1000)) do
-                    if redis.call('hget', job, 'delay') ~= '0' then redis.call('hset', job, 'delay', 0) redis.call('rpush', KEYS[2], job) end
+                    if redis.call('hget', job, 'delay') ~= '0' then
+                        redis.call('hset', job, 'delay', 0)
+                        redis.call('rpush', KEYS[2], job)
+                    end
                 end
                 return redis.call('llen', KEYS[2])
                 """;
@@ -156,6 +159,38 @@ public sealed class ManySlotsTests
             Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.Votes);
             var changes = cluster.Nodes.SelectMany(static node => node.Store.Asked).SelectMany(static each => each.Batch.Changes.ToArray());
             Assert.DoesNotContain(changes, static change => change.Key.Area == StoreArea.Votes);
+        });
+
+    [Theory]
+    [InlineData(0, 100)]
+    [InlineData(1, 1600)]
+    public void A_long_round_in_a_slot_that_the_hub_wants_ahead_fails_no_other_job(int leader, int millisecondsMax) =>
+        Run(async cluster =>
+        {
+            var keys = Keys(280);
+            var busy = Keys(1000)[280..].Where(key => cluster.OwnersOf(key)[0] == leader).MinBy(static key => Slot.Of(key).Index)!;
+            cluster.Link(leader, 2).Rule = request =>
+                request is PeerRequest.Votes { Kind: VoteKind.Store, Each: [var only] } && only.Slot == Slot.Of(busy)
+                    ? Passage.LoseRequest
+                    : Passage.Deliver;
+            var options = new WriteOptions
+            {
+                Precondition = new Precondition.Absent(),
+                W = 3,
+                Timeout = TimeSpan.FromSeconds(20),
+            };
+            var slow = cluster[leader].PutAsync(busy, TestCluster.Value("v"), options).AsTask();
+            await cluster.PassAsync(10);
+
+            var start = cluster.Time.GetTimestamp();
+            foreach (var some in keys.Chunk(8))
+            {
+                Assert.Equal("8", await EvalAsync(cluster, SetAll, some, "1"));
+                await cluster.PassAsync(1);
+            }
+
+            Assert.InRange(cluster.Time.GetElapsedTime(start).TotalMilliseconds, 0, millisecondsMax);
+            Assert.False(slow.IsCompleted);
         });
 
     [Fact]
