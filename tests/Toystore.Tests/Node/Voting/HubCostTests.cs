@@ -49,6 +49,17 @@ public sealed class HubCostTests
         });
 
     [Fact]
+    public void A_hub_that_owns_only_some_slots_sends_each_owner_one_message_for_named_keys_and_one_for_the_others() =>
+        TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            await WarmUpAsync(cluster, 0, "queue");
+            Assert.Equal("2", await EnqueueAsync(cluster, 0, "queue"));
+            var reads = cluster.Fabric.Sent.FindAll(static sent => sent.Request is not PeerRequest.Votes);
+            Assert.Contains(reads, static sent => FetchesMany(sent.Request));
+            Assert.All(reads.CountBy(static sent => sent.To), static owner => Assert.InRange(owner.Value, 1, 2));
+        });
+
+    [Fact]
     public void Owners_of_an_earlier_release_are_asked_for_one_container_at_a_time() =>
         TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.OfBallots }, async cluster =>
         {
