@@ -85,12 +85,14 @@ internal sealed partial class PeerService
             return before;
         }
 
-        var answering = AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
-        if (many.Each[index] is PeerRequest.ReadContainer)
+        if (many.Each[index] is PeerRequest.ReadContainer fetch)
         {
-            answering = DigestIfLargeAsync(answering);
+            var place = StoreKey.Data(fetch.Key);
+            replies[index] = Refusal(snapshot, call, place.Slot, owns: true) ?? PeekContainer(place);
+            return before;
         }
 
+        var answering = AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
         if (!answering.IsCompletedSuccessfully)
         {
             return FollowAsync(before, replies, index, answering);
@@ -100,13 +102,11 @@ internal sealed partial class PeerService
         return before;
     }
 
-    // Bounds the size of the reply. The sender asks for a large container by itself.
-    private static async ValueTask<PeerReply> DigestIfLargeAsync(ValueTask<PeerReply> answering)
+    // Gives only a small container from memory, which bounds the reply and the reads behind it. The sender asks for any other by itself.
+    private PeerReply PeekContainer(in StoreKey place)
     {
-        var reply = await answering;
-        return reply is PeerReply.Held { PayloadBound: > ContainerAmongManyBytesMax } large
-            ? new PeerReply.HeldDigest(large.Container.Digest, large.Unknowing)
-            : reply;
+        var held = copies.Replica.PeekKnown(place) is { } container ? new PeerReply.Held(container, Unknowing: false) : null;
+        return held is { PayloadBound: <= ContainerAmongManyBytesMax } ? held : new PeerReply.Failed("the key has to be read by itself");
     }
 
     // Plain writes that another node has sent on for its clients are a batch here, as those of this node's clients are.

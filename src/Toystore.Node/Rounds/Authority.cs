@@ -25,7 +25,6 @@ namespace Toystore.Node.Rounds;
 /// <param name="claim">The result of the round's attempt to lead that slot.</param>
 internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim)
 {
-    private readonly long _snapshotsBegun = parts.Snapshots.Begun;
     private List<KeyDigest>? _digests; // null unless keys are read from this node's copies alone
     private bool _mustVote; // even without records
 
@@ -37,6 +36,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     /// <summary>The slot for which the work was queued.</summary>
     public Slot Home => home;
+
+    /// <summary>The value of <see cref="SlotSnapshots.Begun"/> before the round.</summary>
+    public long SnapshotsBefore { get; } = parts.Snapshots.Begun;
 
     /// <summary>The reason why the work's slot has no ballot; null if none was refused.</summary>
     public WriteOutcome.NotDone? Refusal => claim.Refusal;
@@ -126,9 +128,6 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// </summary>
     public virtual ValueTask<bool> EnterAsync(IEnumerable<Slot> slots) => default;
 
-    /// <summary>Returns <see cref="SlotSnapshots.Begun"/> as of the moment when the work entered a slot.</summary>
-    public virtual long SnapshotsBefore(Slot slot) => _snapshotsBegun;
-
     /// <summary>Notes that a job for several slots uses these keys.</summary>
     public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
 
@@ -202,7 +201,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// is never made from this node's copy alone.
     /// </summary>
     protected bool MaySaveReadUnder(SlotLead lead) =>
-        parts.Leads.MaySaveRead(cluster, lead) && (SnapshotsBefore(lead.Slot) == 0 || !parts.Snapshots.Has(lead.Slot));
+        parts.Leads.MaySaveRead(cluster, lead) && (SnapshotsBefore == 0 || !parts.Snapshots.Has(lead.Slot));
 
     private async ValueTask<Ending> DraftAsync(WriteSet set)
     {

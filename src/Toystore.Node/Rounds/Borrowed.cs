@@ -21,7 +21,6 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
 {
     private readonly Dictionary<Slot, Claim> _claims = claim == default ? work.FailedLoans ?? [] : new() { [work.Slot] = claim };
     private readonly List<SlotLead> _entered = claim.Lead is { } lead ? [lead] : [];
-    private Dictionary<Slot, long>? _snapshotsBefore; // null unless a snapshot has begun while the work ran
     private HashSet<Slot>? _found; // the slots of the keys that jobs have missed
     private HashSet<Slot>? _busy; // those of them that other work has
     private int _checked; // the number of entered slots that were asked whether they allow a saved read
@@ -141,10 +140,6 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     }
 
     /// <inheritdoc/>
-    public override long SnapshotsBefore(Slot slot) =>
-        _snapshotsBefore is not null && _snapshotsBefore.TryGetValue(slot, out var begun) ? begun : base.SnapshotsBefore(slot);
-
-    /// <inheritdoc/>
     public override void NoteUse(ReadOnlySpan<Key> keys)
     {
         foreach (var key in keys)
@@ -216,13 +211,6 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
         if (loan.Lead is { } lead)
         {
             _entered.Add(lead);
-        }
-
-        // Other work may have begun a snapshot of the slot since this work started.
-        var begun = Parts.Snapshots.Begun;
-        if (begun != base.SnapshotsBefore(slot))
-        {
-            (_snapshotsBefore ??= [])[slot] = begun;
         }
     }
 

@@ -205,10 +205,12 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         return new Deadline(earliest);
     }
 
-    // The sender gives a batch its full time again, and the ballots stay.
+    // The sender gives a batch its full time again, and the ballots stay. Only the first job counts: each try may bring later jobs with new
+    // slots, and then none would ever run.
     private bool HasLostTimeToBallots(JobRequest request) =>
-        BallotWait > parts.BallotWaitMax
-        && Array.Exists(request.Jobs, static job => job is { IsScriptOrTransaction: true, Purpose: SlotPurpose.None });
+        SlowBallots is { } slots
+        && request.Jobs is [{ IsScriptOrTransaction: true } first, ..]
+        && first.Keys.ToArray().Select(static key => Slot.Of(key)).Intersect(slots).Any();
 
     private struct RoundState
     {

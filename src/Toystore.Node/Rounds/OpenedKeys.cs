@@ -51,7 +51,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
     {
         _mayWrite = requests.Exists(static request => request.IsWrite);
-        if (requests.Exists(static request => request.WantsVote))
+        if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {
             authority.SaveReadIfPossible();
         }
@@ -86,12 +86,15 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     public async Task<bool> TryOpenAsync(IEnumerable<Key> wanted, Deadline until)
     {
         var closed = wanted.Where(key => authority.Covers(key) && keys.IfOpen(key) is null && _unopened?.Contains(key) != true);
+
+        // Only the first key is certain to be needed. The others may be those of later jobs, of which each try may bring more.
+        var lacksFirst = closed.Take(1).Any(key => !authority.TryEnter(authority.SlotOf(key)));
         var began = Time.GetTimestamp();
         if (await authority.EnterAsync(closed.Select(authority.SlotOf)))
         {
             HasLoaded = true;
             _ballotWait += Time.GetElapsedTime(began);
-            if (_ballotWait > Parts.BallotWaitMax)
+            if (lacksFirst && _ballotWait > Parts.BallotWaitMax)
             {
                 return false;
             }
@@ -163,6 +166,12 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
 
         return lowest;
     }
+
+    // True if a job may go on to a slot with other owners. It would be too late then to find out whether the first slots have a quorum.
+    private bool MayMeetOtherOwners(List<JobRequest> requests) =>
+        authority.SpansSlots
+        && authority.Cluster.Ring.Owners(authority.Home).Length < authority.Cluster.Topology.Members.Length
+        && requests.Exists(static request => Array.Exists(request.Jobs, static job => job.MayUseOtherKeys));
 
     private void Want(Key key)
     {
@@ -241,7 +250,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
             return;
         }
 
-        if (_mayWrite && authority.SnapshotsBefore(authority.SlotOf(key)) is > 0 and var snapshots)
+        if (_mayWrite && authority.SnapshotsBefore is > 0 and var snapshots)
         {
             Parts.Snapshots.Preserve(authority.SlotOf(key), stored, snapshots);
         }

@@ -109,7 +109,7 @@ internal sealed partial class Round
         var failed = slots.FindAll(slot => claims[slot].Lead is null);
         if (failed.Count == 0)
         {
-            work.BallotWait = wait;
+            work.SlowBallots = wait > parts.BallotWaitMax ? slots : null;
         }
         else if (work.IsAtHub)
         {

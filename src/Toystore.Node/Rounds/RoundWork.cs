@@ -25,6 +25,9 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The position among all work of its queues, in the order of arrival.</summary>
     public long Number { get; set; }
 
+    /// <summary>The amount of work that had ended in its queues when it started.</summary>
+    public long EndedBefore { get; set; }
+
     /// <summary>The lines of the slots that it waits for or has. The lock of the queues guards them.</summary>
     public List<WorkQueues.SlotLine> Lines { get; } = new(1);
 
@@ -40,8 +43,8 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The slots that its round has failed to borrow for it, with the reasons; null for none.</summary>
     public Dictionary<Slot, Claim>? FailedLoans { get; set; }
 
-    /// <summary>The time that its round has taken to win its ballots; zero unless it has won them all.</summary>
-    public TimeSpan BallotWait { get; set; }
+    /// <summary>The slots whose ballots it has waited for, if it has won them all and that took long; otherwise null.</summary>
+    public List<Slot>? SlowBallots { get; set; }
 
     /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
     public Authority Authority { get; set; } = null!;
@@ -97,7 +100,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
         Authority?.Release(); // work may fail before it has one
         Authority = null!;
         FailedLoans = null;
-        BallotWait = default;
+        SlowBallots = null;
         Queues!.Release(this);
         Answer(problem);
     }

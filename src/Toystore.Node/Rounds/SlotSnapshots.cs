@@ -83,7 +83,7 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
     /// <summary>Adds a key that no job has changed yet to the snapshots of its slot that lack it.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="key">The key.</param>
-    /// <param name="begun">The value of <see cref="Begun"/> when the round got the slot. A later snapshot shows its changes.</param>
+    /// <param name="begun">The value of <see cref="Begun"/> before the round. A later snapshot shows all changes of the round.</param>
     public void Preserve(Slot slot, StoredKey key, long begun)
     {
         lock (_lock)

@@ -76,7 +76,32 @@ internal sealed partial class WorkQueues : ISlotQueues
     public async Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act)
     {
         var pause = new Pause<T>(slot, act);
-        Add(pause, toHub: false);
+        NextRound? begun = null;
+        lock (_lock)
+        {
+            // The hub's work has not touched a slot that is not borrowed. The action must pass it: that work may be waiting for a loan
+            // from the very node that waits for the action.
+            var line = IsBorrowed(slot) ? null : _busy.GetValueOrDefault(slot);
+            var passesHub = line is not null && (line.Holder is { IsAtHub: true } || line.Waiting.Exists(static work => work.IsAtHub));
+            if (passesHub && line!.Holder is not { IsAtHub: false })
+            {
+                return act();
+            }
+
+            Register(pause, toHub: false);
+            if (passesHub)
+            {
+                pause.Number = 0;
+                pause.Lines.Add(line!);
+                line!.Waiting.Insert(0, pause);
+            }
+            else
+            {
+                Enqueue(pause, [slot], ref begun);
+            }
+        }
+
+        Begin(begun);
         return await pause.Result;
     }
 
@@ -87,6 +112,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         lock (_lock)
         {
             Register(holder, toHub: false);
+            holder.EndedBefore = _ended;
             var held = slots.Where(slot => !IsBorrowed(slot) && !_busy.ContainsKey(slot) && TryTake(holder, slot)).ToList();
             return new SlotHold(held, () => Release(holder));
         }

@@ -29,6 +29,8 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
     private long _lastNumber;
     private int _count;
+    private long _ended; // the amount of work that has ended
+    private long[]? _freedAt; // by slot: that amount when it was last freed; null until work has run at the hub
 
     /// <summary>The amount of work that waits or runs.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -68,11 +70,19 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         Begin(begun);
     }
 
-    /// <summary>Gives running work one more slot. Returns false if the slot is in use, or if earlier work waits for it.</summary>
+    /// <summary>
+    /// Gives running work one more slot. Returns false if earlier work waits for the slot, or if it was in use at any time since the work
+    /// started. The work's clock and its list of snapshots would be older than the slot then, and an expired key could come back.
+    /// </summary>
     public bool TryTake(RoundWork work, Slot slot)
     {
         lock (_lock)
         {
+            if (_freedAt?[slot.Index] > work.EndedBefore)
+            {
+                return false;
+            }
+
             var line = LineOf(slot);
             if (line.Holder is not null)
             {
@@ -98,6 +108,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         lock (_lock)
         {
             _count--;
+            _ended++;
             foreach (var line in work.Lines)
             {
                 if (--line.Running == 0)
@@ -178,6 +189,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     private void Free(SlotLine line, ref NextRound? begun)
     {
         line.Holder = null;
+        _freedAt?[line.Slot.Index] = _ended;
         if (line.Waiting is [var next, ..])
         {
             Join(next, ref begun);
@@ -241,6 +253,12 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         }
 
         work.IsAtHub = RunsAtHub(work);
+        work.EndedBefore = _ended;
+        if (work.IsAtHub)
+        {
+            _freedAt ??= new long[Slot.Count];
+        }
+
         round.Add(work);
     }
 

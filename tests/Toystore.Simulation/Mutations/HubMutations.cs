@@ -30,12 +30,12 @@ internal static class HubMutations
                 new Edit(Digests, "HaveDigestOf(fetched.Container, from: 1)", "(IsPlanted || HaveDigestOf(fetched.Container, from: 1))")
             ),
             new(
-                "hub-misses-snapshot",
-                "A script keeps no images for a snapshot that began after its round did, and before it found the slot.",
-                new Edit(Borrowed, "if (begun != base.SnapshotsBefore(slot))", "if (!IsPlanted && begun != base.SnapshotsBefore(slot))")
+                "hub-takes-used-slot",
+                "A script takes a slot that later work has used, and runs there with an earlier clock and without its snapshots.",
+                new Edit(Queues, "if (_freedAt?[slot.Index] >", "if (!IsPlanted && _freedAt?[slot.Index] >")
             )
             {
-                MayEscape = "a snapshot has to begin in the middle of a script; HubOverlapTests has the case",
+                MayEscape = "a key has to expire, or a snapshot to begin, in the middle of a script; HubOverlapTests has both cases",
             },
             new(
                 "batches-share-receipt",

@@ -104,7 +104,7 @@ public sealed class HubCostTests
     [InlineData(1, 2)]
     [InlineData(1, 3)]
     public void A_transaction_sees_a_write_that_one_owner_has_missed(int first, int stale) =>
-        TestCluster.Run(VotingWorld.Five, async cluster =>
+        TestCluster.Run(first == 0 ? Three : VotingWorld.Five, async cluster =>
         {
             var (a, b) = (cluster.KeyOf(first, first + 1, first + 2), cluster.KeyOf(first + 1, first, first + 2));
             await cluster.ExecAsync(0, $"incr {a}", $"incr {b}");
@@ -114,7 +114,23 @@ public sealed class HubCostTests
             Assert.IsType<WriteOutcome.Done>(await cluster[stale == 2 ? 1 : 2].PutAsync(b, TestCluster.Value("100"), options));
             await cluster.PassAsync(5);
             cluster.Nodes[stale].Store.Rule = static _ => StoreWrite.Done;
+            cluster.Fabric.Sent.Clear();
             Assert.Equal("[2 101]", await cluster.ExecAsync(0, $"incr {a}", $"incr {b}"));
+            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise }), 0, 4);
+        });
+
+    [Fact]
+    public void A_script_that_begins_in_a_slot_without_a_quorum_does_not_block_the_slots_that_it_finds() =>
+        TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            var (lost, healthy) = (cluster.KeyOf(0, 3, 4), cluster.KeyOf(0, 1, 2));
+            await cluster.ExecAsync(0, $"incr {lost}", $"incr {healthy}");
+            await cluster.PassAsync(1000);
+            cluster.Crash(3);
+            cluster.Crash(4);
+            var script = Words.Of("eval", "redis.call('incr', KEYS[1]) redis.call('incr', ARGV[1])", 1, lost, healthy);
+            Assert.Equal("CLUSTERDOWN", Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(script)));
+            Assert.Equal("2", await cluster.AskAsync(0, $"incr {healthy}"));
         });
 
     [Fact]

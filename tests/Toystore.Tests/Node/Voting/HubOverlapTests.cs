@@ -110,6 +110,51 @@ public sealed class HubOverlapTests
         });
 
     [Fact]
+    public void A_long_script_does_not_find_a_key_that_a_later_job_has_seen_expire() =>
+        Run(async cluster =>
+        {
+            await cluster.AskAsync(0, "set c 100 px 100");
+            var slow = await BeginLongAsync(cluster, 1, "a b", "c");
+            await cluster.PassAsync(200);
+            Assert.Equal("[0 1]", await cluster.ExecAsync(2, "exists c", "incr d"));
+            _threads.SetResult();
+            Assert.Equal("[1 1 1]", await slow);
+        });
+
+    [Fact]
+    public void An_owner_takes_a_returned_slot_back_while_work_of_the_hub_waits_for_it() =>
+        Run(async cluster =>
+        {
+            var key = cluster.KeyOf(1, 0, 2);
+            await cluster.ExecAsync(0, $"incr {key}", "incr f");
+            await cluster.PassAsync(12 * 60_000);
+            _ = await BeginLongAsync(cluster, 0, "a b");
+            var behind = EvalAsync(cluster, 2, $"a {key}");
+            await cluster.PassAsync(20);
+            var increment = cluster.AskAsync(1, $"incr {key}");
+            await cluster.PassAsync(100);
+            Assert.True(increment.IsCompleted);
+            _threads.SetResult();
+            Assert.Equal(("2", "[2 3]"), (await increment, await behind));
+        });
+
+    [Fact]
+    public void A_script_is_not_sent_again_for_the_slow_loan_of_a_later_one() =>
+        Run(async cluster =>
+        {
+            _ = await BeginLongAsync(cluster, 1, "a f"); // the next two wait for it, and then share a batch
+            var both = Task.WhenAll(EvalAsync(cluster, 1, "a b"), EvalAsync(cluster, 1, $"a {cluster.KeyOf(2, 0, 1)}"));
+            cluster.Fabric.Sent.Clear();
+            cluster.Link(0, 2).Hold();
+            _threads.SetResult();
+            await cluster.PassAsync(600);
+            Assert.False(both.IsCompleted);
+            cluster.Link(0, 2).Release();
+            Assert.Equal(["[2 1]", "[3 1]"], await both);
+            Assert.Equal(1, BatchesSent(cluster));
+        });
+
+    [Fact]
     public void A_snapshot_that_begins_during_a_script_gets_the_image_of_a_key_that_the_script_finds_later() =>
         Run(async cluster =>
         {
