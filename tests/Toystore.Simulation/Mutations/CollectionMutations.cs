@@ -51,7 +51,7 @@ internal static class CollectionMutations
             new(
                 "round-opens-unconfirmed",
                 "A round builds on this node's record of a key, whatever digest the other owner has.",
-                new Edit(Agreed, "questions is null || questions.Confirms(", "questions is null || IsPlanted || questions.Confirms(")
+                new Edit(Agreed, "HaveDigestOf(copy, from: 0) ?", "IsPlanted || HaveDigestOf(copy, from: 0) ?")
             ),
             new(
                 "failed-round-stays-in-memory",
