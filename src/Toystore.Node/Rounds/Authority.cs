@@ -128,6 +128,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// </summary>
     public virtual ValueTask<bool> EnterAsync(IEnumerable<Slot> slots) => default;
 
+    /// <summary>True if a backup may need the images of the keys that the work changes in a slot.</summary>
+    public bool HasSnapshotIn(Slot slot) => SnapshotsBefore > 0 && parts.Snapshots.Has(slot);
+
     /// <summary>Notes that a job for several slots uses these keys.</summary>
     public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
 
@@ -200,8 +203,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// True if a slot allows a saved read. Ask once for each round. A backup's image has to be right even if the proposal is refused, so it
     /// is never made from this node's copy alone.
     /// </summary>
-    protected bool MaySaveReadUnder(SlotLead lead) =>
-        parts.Leads.MaySaveRead(cluster, lead) && (SnapshotsBefore == 0 || !parts.Snapshots.Has(lead.Slot));
+    protected bool MaySaveReadUnder(SlotLead lead) => parts.Leads.MaySaveRead(cluster, lead) && !HasSnapshotIn(lead.Slot);
 
     private async ValueTask<Ending> DraftAsync(WriteSet set)
     {

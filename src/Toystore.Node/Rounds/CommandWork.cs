@@ -14,8 +14,9 @@ namespace Toystore.Node.Rounds;
 /// stored together. So any number of them cost one quorum read for each key, and one quorum write.
 /// </summary>
 /// <remarks>
-/// <see cref="OpenedKeys"/> reads, <see cref="JobRunner"/> runs, and <see cref="PendingCommit"/> stores. They are new in each round. This
-/// object is reused for its keyspace and its lists, which are a third of what a job would allocate otherwise.
+/// <see cref="OpenedKeys"/> reads, <see cref="JobRunner"/> runs, <see cref="JobChanges"/> makes records, and <see cref="PendingCommit"/>
+/// stores them. They are new in each round. This object is reused for its keyspace and its lists, which are a third of what a job would
+/// allocate otherwise.
 /// </remarks>
 internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
 {
@@ -90,8 +91,9 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         _keys.Level = round.Cluster.Topology.Level.Number;
         _keys.NotesEvents = parts.Streams.AreEventsWanted;
 
-        _round.Opened = new OpenedKeys(Authority, _keys, _reads, _round.Deadline);
-        _round.Commit = new PendingCommit(Authority, _round.Opened, _uncommitted, _round.Deadline);
+        _round.Commit = new PendingCommit(Authority, _round.Deadline);
+        _round.Opened = new OpenedKeys(Authority, _round.Commit, _keys, _reads, _round.Deadline);
+        _round.Changes = new JobChanges(Authority, _round.Commit, _round.Opened, _uncommitted, _round.Deadline);
         _round.Opened.BeginNamed(_requests, round.Reads);
     }
 
@@ -112,7 +114,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         await _round.Opened.OpenNamedAsync();
 
         // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
-        var runner = new JobRunner(Authority, _round.Opened, _round.Commit, _requests, _round.Deadline);
+        var runner = new JobRunner(Authority, _round.Opened, _round.Changes, _requests, _round.Deadline);
         foreach (var request in _requests)
         {
             if (request.Receipt is { } receipt && !await runner.TryAdmitAsync(request, receipt))
@@ -123,14 +125,14 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
             foreach (var job in request.Jobs)
             {
                 var before = _keys.Journal.Count;
-                var isFull = _round.Commit.IsFull || request.RepliesBytes >= RepliesBytesMax;
+                var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax;
                 var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
                 if (outcome.Kind == JobOutcomeKind.Redirected)
                 {
                     request.RedirectIfUnanswered(outcome.Redirect);
                 }
 
-                if (!outcome.HasReplied || !_round.Commit.TryAdd(request, job, outcome.Reply, before))
+                if (!outcome.HasReplied || !_round.Changes.TryAdd(request, job, outcome.Reply, before))
                 {
                     break;
                 }
@@ -139,11 +141,11 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
             _round.Commit.AddReceiptOf(request);
         }
 
-        return await _round.Commit.FinishAsync();
+        return await _round.Changes.FinishAsync();
     }
 
     /// <inheritdoc/>
-    protected override void Conclude(WriteOutcome? outcome) => _round.Commit.Conclude(outcome);
+    protected override void Conclude(WriteOutcome? outcome) => _round.Changes.Conclude(outcome);
 
     /// <inheritdoc/>
     protected override void Close(bool hasFailed)
@@ -153,7 +155,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
             parts.LargeWrites.Leave();
         }
 
-        _round.Commit?.Close(hasFailed); // work may fail before it is opened
+        _round.Changes?.Close(hasFailed); // work may fail before it is opened
     }
 
     /// <inheritdoc/>
@@ -216,6 +218,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     {
         public Deadline Deadline;
         public OpenedKeys Opened;
+        public JobChanges Changes;
         public PendingCommit Commit;
         public bool WritesLarge; // true while the work has a place among the large writes
     }

@@ -19,7 +19,6 @@ internal sealed class ConditionalWork(
 ) : RecordWork(parts, cluster, key, options, deadline)
 {
     private DigestRead _read;
-    private WriteOutcome? _decided; // the outcome of an operation that writes nothing, if the owners confirm the ballot
     private ContextToken _context; // of a write that is voted on
 
     /// <summary>The role in which this node is asked.</summary>
@@ -56,12 +55,7 @@ internal sealed class ConditionalWork(
 
     /// <inheritdoc/>
     protected override void Conclude(WriteOutcome? outcome) =>
-        base.Conclude(
-            !IsProposed ? outcome
-            : _decided is not null ? (outcome is WriteOutcome.Done ? _decided : outcome as WriteOutcome.NotDone)
-            : outcome is WriteOutcome.Done done ? done with { Context = _context }
-            : outcome
-        );
+        base.Conclude(Commit.IsProposed && outcome is WriteOutcome.Done done ? done with { Context = _context } : outcome);
 
     /// <inheritdoc/>
     protected override async ValueTask<Ending> PlanAsync()
@@ -98,7 +92,7 @@ internal sealed class ConditionalWork(
             && !Presentation.Meets(current, condition, Since, UnixTime.From(now), IsLastWrite)
         )
         {
-            return Decide(new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
+            return Commit.Confirm(new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
         }
 
         if (Options.Update is { } update)
@@ -110,7 +104,7 @@ internal sealed class ConditionalWork(
         {
             var written = Presentation.WrittenBy(Options.RequestId!.Value, current)!.Dot;
             _context = ContextOf(Presentation.SeenByWriter(current, written, Seen.Join(Since), isLastWrite: false));
-            return WithTimeout(Authority.FinishRetry(Key, current, Options, Deadline));
+            return Commit.StoreAgain(Key, current, Options);
         }
 
         // The retry of a write that is stored already must replace no more than the first try did: versions that have come beside it
@@ -124,23 +118,27 @@ internal sealed class ConditionalWork(
         return await WriteAsync(write, current, now);
     }
 
-    // Ends the operation without a write. What it has read counts only if no other node has become the leader.
-    private Ending Decide(WriteOutcome outcome)
-    {
-        _decided = outcome;
-        return WithTimeout(Authority.Finish(outcome, Deadline));
-    }
-
     private async ValueTask<Ending> WriteAsync(ClientWrite write, Container current, DateTimeOffset now)
     {
+        if (Authority.HasSnapshotIn(Slot))
+        {
+            // The record may be the head of a collection, whose image has the elements too.
+            if (await Parts.Opener.OpenAsync(Cluster, Key, Slot, new DigestRead(current), now, Deadline) is not { } before)
+            {
+                return Ending.RunAgain;
+            }
+
+            Commit.KeepImage(before);
+        }
+
         var set = SetOf(Parts.Coordinator.KeepingShares(write, current, now), write.Value, isAtomic: true);
-        var ending = await Authority.FinishAsync(set);
+        var ending = await Commit.StoreAsync(set);
         if (ending.Kind == EndingKind.Propose)
         {
             _context = ContextOf(ending.Proposal.Context);
         }
 
-        return WithTimeout(ending);
+        return ending;
     }
 
     private ContextToken ContextOf(VersionVector seen) => Options.OmitsContext ? default : Coordinator.Token(Cluster, Slot, seen);
@@ -149,13 +147,13 @@ internal sealed class ConditionalWork(
     {
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
-            return Decide(new WriteOutcome.Invalid(Presentation.HoldsCollection));
+            return Commit.Confirm(new WriteOutcome.Invalid(Presentation.HoldsCollection));
         }
 
         var values = Presentation.Values(current, IsLastWrite ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings, UnixTime.From(now));
         if (values.Length > 1)
         {
-            return Decide(
+            return Commit.Confirm(
                 new WriteOutcome.NotDone(
                     NotDoneReason.TooManySiblings,
                     $"The key has {values.Length} concurrent values, and an update needs one: read them, and write one with their context first."
@@ -167,12 +165,12 @@ internal sealed class ConditionalWork(
         var limits = Parts.Coordination.Limits;
         if (Result is null)
         {
-            return Decide(CannotAdd(problem));
+            return Commit.Confirm(CannotAdd(problem));
         }
 
         if (updated?.Bytes.Length > limits.ValueBytesMax)
         {
-            return Decide(
+            return Commit.Confirm(
                 new WriteOutcome.NotDone(
                     NotDoneReason.TooLarge,
                     $"The value would have {updated.Value.Bytes.Length} bytes; this cluster's limit is {limits.ValueBytesMax}."
@@ -182,7 +180,7 @@ internal sealed class ConditionalWork(
 
         if (!Result.IsChanged)
         {
-            return Decide(
+            return Commit.Confirm(
                 new WriteOutcome.Done(Coordinator.Token(Cluster, Slot, current.Context), answers, Options.Durability ?? limits.Durability)
             );
         }

@@ -7,8 +7,8 @@ namespace Toystore.Node.Rounds;
 /// <summary>Runs a job once, on the keys that are open. It never waits, and undoes a job that cannot reply.</summary>
 /// <param name="authority">The authority of the job's work.</param>
 /// <param name="keys">The open keys.</param>
-/// <param name="commit">The pending commit of the job's work.</param>
-internal readonly struct JobExecution(Authority authority, Keyspace keys, PendingCommit commit)
+/// <param name="changes">The changes of the job's work.</param>
+internal readonly struct JobExecution(Authority authority, Keyspace keys, JobChanges changes)
 {
     /// <summary>Gives the next runs the rights of a job's user. Returns false if this node does not know the user.</summary>
     public bool TryActAsUserOf(Job job)
@@ -50,7 +50,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, Pendin
         catch (OrderNeededException needed)
         {
             keys.UndoTo(before);
-            commit.SortAfterwards(needed);
+            changes.SortAfterwards(needed);
             return JobOutcome.NextRound;
         }
         catch (LongJobException)

@@ -14,10 +14,10 @@ namespace Toystore.Node.Rounds;
 /// </summary>
 /// <param name="authority">The authority under which the jobs run.</param>
 /// <param name="opened">The keys.</param>
-/// <param name="commit">The changes of the jobs so far.</param>
+/// <param name="changes">The changes of the jobs so far.</param>
 /// <param name="requests">The batches of the work.</param>
 /// <param name="deadline">The deadline of the work.</param>
-internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingCommit commit, List<JobRequest> requests, Deadline deadline)
+internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChanges changes, List<JobRequest> requests, Deadline deadline)
 {
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
@@ -48,7 +48,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
 
     private Keyspace Keys => opened.Keys;
 
-    private JobExecution Execution => new(authority, Keys, commit);
+    private JobExecution Execution => new(authority, Keys, changes);
 
     private Reply NoQuorum => (authority.Refusal ?? opened.Transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
 
@@ -264,7 +264,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, PendingC
     {
         var until = Deadline.After(deadline.Remaining(Time) / 4, Time);
         Job[] jobs = [.. requests.SelectMany(static request => request.Jobs)];
-        return new KeyScout(jobs, Keys, Execution, mustStop: () => commit.IsFull || until.HasPassed(Time));
+        return new KeyScout(jobs, Keys, Execution, mustStop: () => changes.IsFull || until.HasPassed(Time));
     }
 
     // Runs a job that is about a slot, and uses no key.

@@ -11,10 +11,17 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>Opens the keys of a <see cref="CommandWork"/> for one round: those that its jobs name or turn out to use.</summary>
 /// <param name="authority">The authority under which the keys are read.</param>
+/// <param name="commit">The commit, which gets the receipts and the images.</param>
 /// <param name="keys">The empty keyspace to fill.</param>
 /// <param name="begun">An empty list for the reads under way.</param>
 /// <param name="deadline">The deadline of the work.</param>
-internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key Key, DigestRead Read)> begun, Deadline deadline)
+internal sealed class OpenedKeys(
+    Authority authority,
+    PendingCommit commit,
+    Keyspace keys,
+    List<(Key Key, DigestRead Read)> begun,
+    Deadline deadline
+)
 {
     private const int KeysOfWaveMax = 1000; // that are read with one question to each peer
     private const int ReadsAtOnce = 64; // of keys that need the disk, or a quorum read
@@ -30,7 +37,7 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
     public Keyspace Keys => keys;
 
     /// <summary>The records of the batches' receipts; null if none is open.</summary>
-    public RoundReceipts? Receipts { get; private set; }
+    public RoundReceipts? Receipts => commit.Receipts;
 
     /// <summary>The lowest certainty of any key. It holds for all jobs, since a script may use the keys of others.</summary>
     public Certainty Certainty { get; private set; } = Certainty.Strict;
@@ -245,14 +252,13 @@ internal sealed class OpenedKeys(Authority authority, Keyspace keys, List<(Key K
         Transient ??= stored.Transient;
         if (Receipt.IsKey(key))
         {
-            Receipts ??= new RoundReceipts();
-            Receipts.Add(key, stored.Record);
+            commit.OpenReceipt(stored);
             return;
         }
 
-        if (_mayWrite && authority.SnapshotsBefore is > 0 and var snapshots)
+        if (_mayWrite)
         {
-            Parts.Snapshots.Preserve(authority.SlotOf(key), stored, snapshots);
+            commit.KeepImage(stored);
         }
 
         keys.Open(stored);

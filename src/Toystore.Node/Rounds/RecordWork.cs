@@ -30,7 +30,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     private int _isTaken; // by its round, or by its deadline
     private int _isAnswered;
     private bool _isRunning;
-    private (bool HasValue, bool Expires)? _written; // null unless a write is planned
+    private bool _awaitsProposal;
 
     /// <summary>The key.</summary>
     public Key Key => key;
@@ -53,8 +53,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>The result of an update, which a successful outcome carries.</summary>
     protected UpdateResult? Result { get; set; }
 
-    /// <summary>True once the outcome depends on a proposal.</summary>
-    protected bool IsProposed { get; private set; }
+    /// <summary>The commit, from <see cref="Open"/> on.</summary>
+    protected PendingCommit Commit { get; private set; } = null!;
 
     /// <summary>Waits in the queue of its slot, until its deadline at most, and returns the <see cref="Outcome"/>.</summary>
     public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues, bool toHub)
@@ -69,6 +69,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     public sealed override void Open(RoundStart round)
     {
         parts.Coordination.Wheel.Cancel(this);
+        Commit = new PendingCommit(Authority, deadline);
         _isRunning = Interlocked.Exchange(ref _isTaken, 1) == 0;
         if (_isRunning)
         {
@@ -77,8 +78,22 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     }
 
     /// <inheritdoc/>
-    public sealed override ValueTask<Ending> RunAsync() =>
-        _isRunning && parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)) ? PlanAsync() : new(Ending.RunAgain);
+    public sealed override async ValueTask<Ending> RunAsync()
+    {
+        if (!_isRunning || !parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)))
+        {
+            return Ending.RunAgain;
+        }
+
+        var ending = await PlanAsync();
+        if (Commit.IsProposed)
+        {
+            _awaitsProposal = true;
+            parts.Coordination.Wheel.Schedule(this, deadline); // a recovery may outlast the client's deadline
+        }
+
+        return ending;
+    }
 
     /// <summary>Returns the outcome of an update that cannot add to the value that it has found.</summary>
     protected static WriteOutcome.NotDone CannotAdd(NotDoneReason problem) =>
@@ -90,42 +105,29 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>Reads the record, and returns the write or the outcome that follows from it.</summary>
     protected abstract ValueTask<Ending> PlanAsync();
 
-    /// <summary>Returns an ending, and sets a timer if it is a proposal: a recovery may outlast the client's deadline.</summary>
-    protected Ending WithTimeout(Ending ending)
-    {
-        if (ending.Kind == EndingKind.Propose)
-        {
-            IsProposed = true;
-            parts.Coordination.Wheel.Schedule(this, deadline);
-        }
-
-        return ending;
-    }
-
     /// <summary>Returns the set of its write. <paramref name="shown"/>: the value as clients see it, without a counter's shares.</summary>
     protected WriteSet SetOf(in ClientWrite write, Value? shown, bool isAtomic)
     {
-        _written = (shown is not null, shown?.ExpiresAt is not null);
+        if (parts.Streams.AreEventsWanted)
+        {
+            var names = KeyEvents.OfWrite(options.Update, shown is not null, shown?.ExpiresAt is not null);
+            Commit.AnnounceAfterwards([.. names.Select(name => new Change.Event(key, name))], messages: null);
+        }
+
         return WriteSet.Of(key, write, options, isAtomic, deadline);
     }
 
     /// <inheritdoc/>
     protected override void Conclude(WriteOutcome? outcome)
     {
+        outcome = Commit.Conclude(outcome);
         Outcome = outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : outcome;
-        if (outcome is WriteOutcome.Done && _written is { } written && parts.Streams.AreEventsWanted)
-        {
-            foreach (var name in KeyEvents.OfWrite(options.Update, written.HasValue, written.Expires))
-            {
-                parts.Streams.Announce(key, name);
-            }
-        }
     }
 
     /// <inheritdoc/>
     protected override void Answer(Exception? problem)
     {
-        if (IsProposed)
+        if (_awaitsProposal)
         {
             parts.Coordination.Wheel.Cancel(this);
         }
@@ -151,7 +153,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         {
             _outcome.Complete(Late, elsewhere: true);
         }
-        else if (IsProposed && Interlocked.Exchange(ref _isAnswered, 1) == 0)
+        else if (_awaitsProposal && Interlocked.Exchange(ref _isAnswered, 1) == 0)
         {
             _outcome.Complete(Undecided, elsewhere: true);
         }

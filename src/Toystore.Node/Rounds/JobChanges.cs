@@ -1,0 +1,342 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The changes of a <see cref="CommandWork"/> in one round, and the replies that depend on them. They go to the work's
+/// <see cref="PendingCommit"/> as one write set, or as several if they are too large. If that fails, memory and the replies are taken back.
+/// </summary>
+/// <param name="authority">The authority under which the changes are stored.</param>
+/// <param name="commit">The commit that stores them.</param>
+/// <param name="opened">The keys, whose journal has the changes.</param>
+/// <param name="uncommitted">An empty list for the replies that depend on the commit.</param>
+/// <param name="deadline">The deadline of the work.</param>
+internal sealed class JobChanges(
+    Authority authority,
+    PendingCommit commit,
+    OpenedKeys opened,
+    List<UncommittedReply> uncommitted,
+    Deadline deadline
+)
+{
+    private const int RecordsMax = 10_000;
+    private const int SetBytesMax = 32 << 20;
+    private const int ChangedBytesMax = 32 << 20;
+
+    private static readonly WriteOptions Options = new() { OmitsContext = true };
+    private static readonly WriteOutcome NothingToStore = new WriteOutcome.Done(default, 0, default);
+
+    private static readonly WriteOutcome PartlyStored = new WriteOutcome.Unknown(
+        0,
+        0,
+        "The write is too large for one batch, and only a part of it is known to be stored."
+    );
+
+    private static readonly Reply Undone = Errors.Of(
+        ErrorCause.Busy,
+        "A write that ran together with this command could not be stored; this command changed nothing."
+    );
+
+    private bool _isAtomic;
+    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
+    private FootprintWrites? _footprints;
+    private List<OrderNeededException>? _unsorted;
+    private CommitPlan? _plan; // null if nothing has changed
+    private Leftovers? _leftovers;
+    private WriteSet? _set; // the one that is being stored
+    private int _stored; // the number of the plan's writes before that set
+
+    /// <summary>True if so much has changed that further jobs have to wait for the next round.</summary>
+    public bool IsFull => Keys.Journal.Count >= RecordsMax / 4 || Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax;
+
+    private LeaderParts Parts => authority.Parts;
+
+    private TimeProvider Time => Parts.Coordination.Time;
+
+    private Keyspace Keys => opened.Keys;
+
+    /// <summary>
+    /// Adds a job that has replied. Returns false, with the job undone, if it has to wait for the next round. <paramref name="before"/>:
+    /// the index of its first change in the journal.
+    /// </summary>
+    public bool TryAdd(JobRequest request, Job job, Reply reply, int before)
+    {
+        // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are.
+        var isDiskFull = Keys.Journal.Count > before && Parts.Coordination.Store.Writable == StoreWrite.Full;
+        if (isDiskFull || (Keys.Journal.Count > before && Parts.Coordinator.HasMetFullDisks))
+        {
+            var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
+            if (needsRoom && isDiskFull)
+            {
+                Keys.UndoTo(before);
+                reply = Errors.Of(Parts.Coordinator.Unwritable());
+            }
+            else if (needsRoom != (_needsRoom ??= needsRoom))
+            {
+                Keys.UndoTo(before);
+                return false;
+            }
+        }
+
+        // Nothing is popped for a reply that cannot be sent.
+        request.RepliesBytes += JobCodec.SizeBound(reply);
+        if (request.RepliesBytes > JobCodec.BytesMax && (request.Replies.Count > 0 || Keys.Journal.Count > before))
+        {
+            Keys.UndoTo(before);
+            if (request.Replies.Count > 0)
+            {
+                return false;
+            }
+
+            reply = JobCodec.TooLarge;
+        }
+
+        Keep(request, job, reply, before);
+        return true;
+    }
+
+    /// <summary>Has a large collection sorted once the round no longer changes it.</summary>
+    public void SortAfterwards(OrderNeededException needed) => (_unsorted ??= []).Add(needed);
+
+    /// <summary>Returns the ending of the work. If the changes take several write sets, it first stores all but the last.</summary>
+    public ValueTask<Ending> FinishAsync() =>
+        Keys.Journal.Count > 0 || commit.Receipts is { HaveChanged: true } ? StoreAsync() : new(FinishWithoutRecords());
+
+    /// <summary>Takes the outcome of the ending; null if nothing of it was stored, and the jobs have to run again.</summary>
+    public void Conclude(WriteOutcome? outcome)
+    {
+        NoteDots();
+        outcome = commit.Conclude(outcome);
+        if (outcome is WriteOutcome.Done)
+        {
+            KeepInMemory();
+        }
+        else if (_stored > 0)
+        {
+            FailJobs(PartlyStored);
+        }
+        else if (outcome is null || (commit.IsProposed && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
+        {
+            // If the ballot has ended, the next round refuses the atomic operations, and runs the others without one.
+            PostponeJobs();
+        }
+        else
+        {
+            FailJobs(outcome);
+        }
+    }
+
+    /// <summary>Lets go of the keys. <paramref name="hasFailed"/>: true if a bug has left them in an unknown state.</summary>
+    public void Close(bool hasFailed)
+    {
+        Keys.End();
+        foreach (var key in Keys.Keys)
+        {
+            if (hasFailed && key.Changes > 0)
+            {
+                Parts.Cache.Remove(key.Key);
+            }
+        }
+
+        _unsorted?.ForEach(Sort);
+        if (_set is not null)
+        {
+            _footprints?.Complete(_set);
+        }
+    }
+
+    // Returns the number of writes from an index on that fit into one set.
+    private static int CountOfSet(List<PlannedWrite> all, int first, out long bytes)
+    {
+        var count = 0;
+        for (bytes = 0; first + count < all.Count && count < RecordsMax && bytes < SetBytesMax; count++)
+        {
+            bytes += all[first + count].Key.Length + (all[first + count].Write.Value?.Bytes.Length ?? 0);
+        }
+
+        return count;
+    }
+
+    private void Keep(JobRequest request, Job job, Reply reply, int before)
+    {
+        if (job.Footprint is not null)
+        {
+            _footprints ??= new FootprintWrites(Keys);
+        }
+
+        _footprints?.Add(job, before);
+        var hasChanged = Keys.Journal.Count > before;
+        request.HasChanged |= hasChanged;
+        _isAtomic |= hasChanged && (job.IsAtomic || Keys.HasTurnedAtomic);
+        if (opened.Certainty == Certainty.Strict && (job.WantsVote || Keys.HasTurnedAtomic))
+        {
+            authority.NoteAtomic();
+        }
+
+        if (Keys.Journal.Count > 0 || authority.NeedsOwners)
+        {
+            uncommitted.Add(new UncommittedReply(request, request.Replies.Count, hasChanged));
+        }
+
+        if (Keys.Journal.Count > 0)
+        {
+            Keys.JoinLast(kept: 0);
+        }
+
+        request.Replies.Add(reply);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Ending> StoreAsync()
+    {
+        _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology);
+        _plan.Add(Keys);
+        if (_plan.Leftovers is { } removals)
+        {
+            _leftovers = new Leftovers(removals.GetEnumerator());
+            _plan.Writes.AddRange(_leftovers.Take(RecordsMax - _plan.Writes.Count));
+        }
+
+        var isKnown = _plan.KnownRecords();
+        commit.AnnounceAfterwards(_plan.Events, _plan.Messages);
+        var receipts = commit.PrependReceipts(_plan.Writes, isOneSet: CountOfSet(_plan.Writes, 0, out _) == _plan.Writes.Count);
+        while (_stored < _plan.Writes.Count)
+        {
+            _set = NextSet(isKnown, _stored == 0 ? receipts : 0);
+            var ending = await commit.StoreAsync(_set);
+            if (ending.Kind == EndingKind.Decided || _stored + _set.Places.Length == _plan.Writes.Count)
+            {
+                return ending;
+            }
+
+            var storing = new AwaitedOutcome();
+            EndingBatch.RunAlone(Parts, authority.Cluster, ending, storing);
+            var outcome = await storing.Result;
+            if (outcome is not WriteOutcome.Done)
+            {
+                return Ending.Decided(outcome);
+            }
+
+            NoteDots();
+            _stored += _set.Places.Length;
+        }
+
+        return FinishWithoutRecords();
+    }
+
+    private Ending FinishWithoutRecords()
+    {
+        if (uncommitted.Count == 0 && authority.HasMetBusySlots)
+        {
+            return Ending.RunAgain; // no reply depends on what was read
+        }
+
+        return commit.Confirm(NothingToStore);
+    }
+
+    private WriteSet NextSet(Predicate<Key>? isKnown, int receipts)
+    {
+        var all = _plan!.Writes;
+        var count = receipts + CountOfSet(all, _stored + receipts, out var bytes);
+        var (places, writes) = (new StoreKey[count], new Copies.ClientWrite[count]);
+        for (var index = 0; index < count; index++)
+        {
+            var planned = all[_stored + index];
+            places[index] = planned.PlaceIn(authority.SlotOf(planned.Key));
+            writes[index] = planned.Write;
+        }
+
+        var storeBy = Deadline.After(Parts.Coordination.Limits.TimeoutOf(bytes + (500L * count)), Time);
+        return new WriteSet(places, writes, Options)
+        {
+            IsAtomic = _isAtomic,
+            BeginBy = _stored == 0 ? deadline : storeBy,
+            Deadline = storeBy,
+            IsKnown = isKnown,
+        };
+    }
+
+    private void NoteDots()
+    {
+        for (var index = 0; index < _set?.Dots.Length; index++)
+        {
+            _plan!.Writes[_stored + index].Element?.Dot = _set.Dots[index];
+        }
+    }
+
+    private void FailJobs(WriteOutcome failure)
+    {
+        _plan?.Revert(Keys, mayBeStored: failure is WriteOutcome.Unknown);
+        foreach (var (request, index, hasChanged) in uncommitted)
+        {
+            request.Replies[index] = hasChanged || _plan is null ? Errors.Of(failure) : Undone;
+        }
+    }
+
+    // A job without a reply is sent again.
+    private void PostponeJobs()
+    {
+        _plan?.Revert(Keys, mayBeStored: false);
+        foreach (var (request, index, _) in Enumerable.Reverse(uncommitted))
+        {
+            request.Replies.RemoveAt(index);
+        }
+    }
+
+    private void KeepInMemory()
+    {
+        if (_plan is not { } plan)
+        {
+            return;
+        }
+
+        foreach (var (key, cached) in plan.Changed)
+        {
+            if (authority.SpansSlots && !authority.Cluster.Owns(Slot.Of(key)))
+            {
+                Parts.Wake(key);
+            }
+
+            if (cached is not null)
+            {
+                Parts.Cache.NoteUse(cached);
+            }
+            else if (Keys.IfOpen(key) is StoredKey { Cached: not null })
+            {
+                Parts.Cache.Remove(key);
+            }
+
+            if (cached is { Collection.Count: 0 })
+            {
+                Parts.Tidier.Note(key);
+            }
+        }
+
+        if (_leftovers is not null)
+        {
+            _ = _leftovers.RemoveAsync(Parts, Options);
+        }
+    }
+
+    // The key counts as loading meanwhile, so that its jobs wait and no others do.
+    private void Sort(OrderNeededException needed)
+    {
+        if (needed.Key is StoredKey { Cached: { Loading.IsCompleted: true } cached } && Parts.Cache.Find(cached.Key) == cached)
+        {
+            cached.Loading = Parts.LongWork.TryRunAsync(() => cached.Collection.OrderOf(needed.Order));
+        }
+    }
+}
+
+/// <summary>A reply that holds only if its <see cref="PendingCommit"/> succeeds.</summary>
+/// <param name="Request">The batch.</param>
+/// <param name="Index">The position among its replies.</param>
+/// <param name="HasChanged">True if the job has changed something itself.</param>
+internal readonly record struct UncommittedReply(JobRequest Request, int Index, bool HasChanged);
