@@ -78,7 +78,7 @@ internal sealed class KeyListing
     /// <summary>Adds a key that is open, whether or not it exists.</summary>
     public void AddOpen(Key key)
     {
-        if (_filter.Shows(key) && Matches(key))
+        if (key.Span.StartsWith(_page.Prefix.Span) && _filter.Shows(key) && Matches(key))
         {
             _entries.Add(new Entry(ScanCursor.PositionOf(key), key));
         }
@@ -123,8 +123,13 @@ internal sealed class KeyListing
         Examined++;
         if (Matches(key))
         {
+            // The lock guards the limit, which the job's listings share while they are extended together.
+            lock (_memory)
+            {
+                _memory.Reserve(items: 2, key.Length);
+            }
+
             // The key is copied, since it would keep its whole page in memory.
-            _memory.Reserve(items: 2, key.Length);
             var entry = new Entry(position, Key.From(key.Span.ToArray()), IsStored: true);
             _entries.Remove(entry);
             _entries.Add(entry);

@@ -7,6 +7,7 @@ namespace Toystore.Commands;
 /// Finds many of the keys that scripts use without naming them, in one run. Ending the run at the first key that is not open would cost
 /// a loop over n keys n runs and n quorum reads in turn. So scripts go on for a while as if such keys did not exist. Then all that they
 /// have done is undone, and all those keys are asked for at once. A wrong guess costs a needless read, and never changes a reply.
+/// Listings are guessed in the same way, for a loop that calls <c>KEYS</c> with many patterns.
 /// </content>
 internal sealed partial class Keyspace
 {
@@ -16,6 +17,7 @@ internal sealed partial class Keyspace
     private const int GuessesOfKnown = 8; // a job queue has about so many keys for each job
 
     private List<Key>? _guessed; // null outside of Guessing
+    private List<KeyListing>? _unlisted; // the listings that were guessed before any key; null if there are none
 
     /// <summary>
     /// The number of keys that the present run may guess. It grows with the open keys and their elements, which is where scripts find more
@@ -27,13 +29,14 @@ internal sealed partial class Keyspace
     public bool SpansSlots { get; set; }
 
     /// <summary>True if the present run rests on a guess, and will be undone.</summary>
-    public bool HasGuessed => _guessed is { Count: > 0 };
+    public bool HasGuessed => _guessed is { Count: > 0 } || _unlisted is not null;
 
     /// <summary>
     /// Runs commands, guessing that keys which are not open do not exist. Returns the reply if nothing was guessed. Inside another call of
     /// this method, guesses are left to that one.
     /// </summary>
     /// <exception cref="KeysNeededException">Keys are not open.</exception>
+    /// <exception cref="QueryNeededException">Listings are not complete.</exception>
     public Reply Guessing(Func<Reply> run)
     {
         if (_guessed is not null)
@@ -42,28 +45,51 @@ internal sealed partial class Keyspace
         }
 
         var (mark, guessed) = (_journal.Count, _guessed = []);
+        List<KeyListing>? unlisted;
         try
         {
-            if (run() is var reply && guessed.Count == 0)
+            var reply = run();
+            if (!HasGuessed)
             {
                 return reply;
             }
         }
-        catch (Exception end) when (guessed.Count > 0 && end is CommandException or KeysNeededException or QueryNeededException)
+        catch (Exception end) when (HasGuessed && end is CommandException or KeysNeededException or QueryNeededException)
         {
             // The end may follow from a guess. If it does not, the next run comes to it again.
         }
         finally
         {
-            _guessed = null;
-            if (guessed.Count > 0)
+            if (HasGuessed)
             {
                 UndoTo(mark);
                 guessed.ForEach(Close);
             }
+
+            unlisted = _unlisted;
+            _unlisted = null;
+            _guessed = null;
         }
 
-        throw new KeysNeededException(guessed);
+        // The first guess is resolved first, since the later ones may follow from it.
+        throw unlisted is null ? new KeysNeededException(guessed) : Results.Need(new Query.AllKeys(unlisted));
+    }
+
+    /// <summary>Lets a script go on as if no key were missing in a listing, or ends the run.</summary>
+    /// <exception cref="QueryNeededException">The run may not guess.</exception>
+    public void GuessComplete(KeyListing listing)
+    {
+        if (_guessed is null || _unlisted?.Count >= GuessesMin)
+        {
+            throw Results.Need(new Query.AllKeys([listing]));
+        }
+
+        if (_guessed.Count == 0 && _unlisted?.Contains(listing) != true)
+        {
+            GuessesMax = GuessesMin;
+            _unlisted ??= [];
+            _unlisted.Add(listing);
+        }
     }
 
     // A script that fails after a guess will probably not fail with its keys. Its writes so far stay until the outer call undoes all, so

@@ -111,7 +111,12 @@ internal static class ListingCommands
     private static IEnumerable<Key> Whole(Keyspace keys, KeyFilter filter)
     {
         var listing = keys.Results.ListingAt(keys, filter, default);
-        return listing.IsComplete ? listing.From(keys, default) : throw keys.Results.Need(new Query.MoreKeys(listing, long.MaxValue));
+        if (!listing.IsComplete)
+        {
+            keys.GuessComplete(listing);
+        }
+
+        return listing.From(keys, default);
     }
 
     private static (List<Key> Keys, ScanCursor Next) PageAt(Keyspace keys, KeyFilter filter, ScanCursor cursor, long count)

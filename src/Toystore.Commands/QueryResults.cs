@@ -95,6 +95,9 @@ internal abstract record Query
     /// <summary>Extends a listing by at least so many keys, or to its end.</summary>
     public sealed record MoreKeys(KeyListing Listing, long Count) : Query;
 
+    /// <summary>Completes the first listing. The others may follow from a wrong guess, so each gets only one small page.</summary>
+    public sealed record AllKeys(IReadOnlyList<KeyListing> Listings) : Query;
+
     /// <summary>Counts the keys of all databases.</summary>
     public sealed record Counts(KeyCounts? Result = null) : Query;
 

@@ -11,6 +11,8 @@ namespace Toystore.Node.Rounds;
 /// <param name="until">The deadline for all queries of the job.</param>
 internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
 {
+    private const int ListingsAtOnce = 32;
+
     private static readonly Reply TooSlow = Errors.Of(
         ErrorCause.Busy,
         "The script or transaction could not list keys or ask the server in time; nothing was done. If that happens again, do it outside."
@@ -32,6 +34,14 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
             {
                 case Query.MoreKeys(var listing, var count):
                     await listing.ExtendAsync(count, ListAsync);
+                    return null;
+                case Query.AllKeys(var listings):
+                    await listings[0].ExtendAsync(long.MaxValue, ListAsync);
+                    foreach (var some in listings.Skip(1).Chunk(ListingsAtOnce))
+                    {
+                        await Task.WhenAll(some.Select(guessed => guessed.ExtendAsync(count: 1, ListAsync)));
+                    }
+
                     return null;
                 case Query.Counts counts:
                     results.Add(counts with { Result = (await ListAsync(new ListOptions { Counts = true, Limit = 1 })).Counts });

@@ -40,6 +40,10 @@ internal sealed class KeyScout(Job[] jobs, Keyspace keys, JobExecution execution
         {
             return needed.Keys;
         }
+        catch (QueryNeededException)
+        {
+            return []; // each job runs its own queries
+        }
         finally
         {
             keys.UndoTo(before);
