@@ -19,11 +19,11 @@ internal static class ListingCommands
                     Reads("scan", -2, Scan),
                     Reads("randomkey", 1, Draw),
                     Reads("dbsize", 1, Count),
-                    Atomic("flushdb", -1, Flush) with
+                    Atomic("flushdb", -1, Flush).Announces("del") with
                     {
                         IsAudited = true,
                     },
-                    Atomic("flushall", -1, Flush) with
+                    Atomic("flushall", -1, Flush).Announces("del") with
                     {
                         IsAudited = true,
                     },

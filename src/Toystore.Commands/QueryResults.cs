@@ -11,7 +11,7 @@ internal sealed class QueryResults(long bytesMax)
 {
     private readonly ReplyLimit _memory = new(bytesMax);
     private readonly List<KeyListing> _listings = [];
-    private readonly List<Query.Server> _asked = [];
+    private readonly Dictionary<string, Reply> _replies = []; // by TextOf the request
     private readonly List<Key> _opened = []; // in the present run, which may have created any of them
     private readonly HashSet<string> _audited = [];
     private Query.Counts? _counts;
@@ -52,8 +52,7 @@ internal sealed class QueryResults(long bytesMax)
     public KeyCounts? Counts() => (_counts ?? throw Need(new Query.Counts())).Result;
 
     /// <summary>Returns the reply to a command about the server. A job that repeats the command gets the same reply.</summary>
-    public Reply ReplyTo(WordList request) =>
-        _asked.Find(each => AreEqual(each.Request, request))?.Result ?? throw Need(new Query.Server(request));
+    public Reply ReplyTo(WordList request) => _replies.GetValueOrDefault(TextOf(request)) ?? throw Need(new Query.Server(request));
 
     /// <summary>Makes sure that the audit log has a line for a command.</summary>
     public void RequireAudit(string command)
@@ -71,8 +70,9 @@ internal sealed class QueryResults(long bytesMax)
     /// <exception cref="CommandException">The results take too much memory.</exception>
     public void Add(Query.Server query)
     {
-        _memory.Admit(query.Result!);
-        _asked.Add(query);
+        var text = TextOf(query.Request);
+        _memory.Reserve(items: 1, 2L * text.Length);
+        _replies[text] = _memory.Admit(query.Result!);
     }
 
     /// <summary>Notes that a line has been written.</summary>
@@ -81,10 +81,8 @@ internal sealed class QueryResults(long bytesMax)
     /// <summary>Returns the exception that ends the run until a query has its result.</summary>
     public QueryNeededException Need(Query query) => new(query, this);
 
-    private static bool AreEqual(WordList one, WordList other) =>
-        one.Database == other.Database
-        && one.Count == other.Count
-        && one.All.Zip(other.All).All(static words => words.First.Span.SequenceEqual(words.Second.Span));
+    private static string TextOf(WordList request) =>
+        $"{request.Database} {string.Join(' ', request.All.Select(static word => Convert.ToBase64String(word.Span)))}";
 }
 
 /// <summary>Work outside the keyspace that a job has to wait for.</summary>

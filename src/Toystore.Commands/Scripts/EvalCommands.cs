@@ -41,6 +41,27 @@ internal static class EvalCommands
             var count => (int)count,
         };
 
+    /// <summary>True if a script's source or arguments name a command that lists keys.</summary>
+    public static bool MayList(ReadOnlyMemory<byte> source, Words request)
+    {
+        try
+        {
+            for (var index = 3 + KeyCountOf(request); index < request.Count; index++)
+            {
+                if (StoreCommands.Find(request.Word(index)) is { ListsKeys: true })
+                {
+                    return true;
+                }
+            }
+
+            return Script.Of(source).NamesListing;
+        }
+        catch (CommandException)
+        {
+            return false; // the request fails with this error when it runs
+        }
+    }
+
     private static Reply Evaluate(Keyspace keys, Words request, bool mayWrite)
     {
         var (keyCount, script) = (KeyCountOf(request), Script.Of(request[1]));

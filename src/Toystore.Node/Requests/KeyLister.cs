@@ -23,9 +23,18 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
     private const int ReadsAtOnce = 64;
 
     /// <summary>Lists one page of keys.</summary>
+    public ValueTask<ListOutcome> ListAsync(
+        ClusterSnapshot cluster,
+        ListOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) => ListAsync(cluster, options, silent: [], deadline, cancellationToken);
+
+    /// <summary>Lists one page. It waits for <paramref name="silent"/> members only if needed, and adds those that do not answer.</summary>
     public async ValueTask<ListOutcome> ListAsync(
         ClusterSnapshot cluster,
         ListOptions options,
+        HashSet<NodeId> silent,
         Deadline deadline,
         CancellationToken cancellationToken
     )
@@ -38,7 +47,6 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         var now = UnixTime.From(parts.Time.GetUtcNow());
         var keys = new List<ListedKey>();
         var path = ListingPath.Of(options);
-        var silent = new HashSet<NodeId>();
         for (var round = 0; round < RoundsMax && !path.IsAtEnd && keys.Count < options.Limit; round++)
         {
             var request = path.Ask(options.Limit - keys.Count);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
@@ -22,6 +23,8 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
         ErrorCause.Busy,
         "The audit log of the node that runs the script cannot be written; nothing was done."
     );
+
+    private NodeId[] _silent = []; // so that only one page waits for a hung member; replaced whole
 
     private TimeProvider Time => parts.Coordination.Time;
 
@@ -71,12 +74,15 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
             throw new CommandException(TooSlow);
         }
 
-        var outcome = await parts.Lister.ListAsync(parts.Coordination.Cluster.Now, options, until, CancellationToken.None);
+        var silent = _silent.ToHashSet();
+        var outcome = await parts.Lister.ListAsync(parts.Coordination.Cluster.Now, options, silent, until, CancellationToken.None);
+        _silent = [.. silent];
         return outcome as ListOutcome.Page ?? throw new CommandException(until.HasPassed(Time) ? TooSlow : Errors.Of(outcome));
     }
 
     private async Task<T> InTimeAsync<T>(Task<T> running)
     {
+        await Task.Yield(); // most replies are there at once, and a script may ask for many
         await Alarm.EndsBeforeAsync(running, until, parts.Coordination.Wheel);
         return running.IsCompleted && !until.HasPassed(Time) ? await running : throw new CommandException(TooSlow);
     }

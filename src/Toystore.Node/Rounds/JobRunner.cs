@@ -147,6 +147,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                     return JobOutcome.Replied(failure);
                 }
 
+                attempts.OpenUntil = null; // the query must not use up the time for opening keys
                 continue;
             }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
+using Toystore.Commands.Scripts;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
@@ -193,7 +194,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             {
                 foreign = [.. needed];
             }
-            else if (!hasSlot)
+            else if (!hasSlot && !(HasHub && job.Commands.Any(MayListKeys)))
             {
                 (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
             }
@@ -205,6 +206,10 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
 
         return Errors.Of(ErrorCause.Busy, "The keys that the command reads kept changing; nothing was done.");
     }
+
+    // A job that lists keys is likely to use many slots, and would list them again at each leader on its way to the hub.
+    private static bool MayListKeys(WordList request) =>
+        Job.CommandOf(request) is { ListsKeys: true } || (Job.CommandOf(request).IsScript && EvalCommands.MayList(request[1], request));
 
     private static List<Key>? Unfetched(Job job, Slot slot) =>
         job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));

@@ -21,16 +21,17 @@ internal sealed class ScriptCommands(OwnerCommands owners, ScriptSources sources
     /// <summary>The commands. Two of them take the place of those that <see cref="OwnerCommands"/> offers under the same names.</summary>
     public IEnumerable<Command> All =>
         [
+            // A script that lists keys must see the earlier requests of its pipeline, and none of the later ones.
             .. EvalCommands.All.Select(eval =>
                 owners.Of(eval, translate: Remembered) with
                 {
-                    MustBeAlone = static request => MayList(request[1], request),
+                    MustBeAlone = static request => EvalCommands.MayList(request[1], request),
                 }
             ),
             .. EvalCommands.All.Select(eval =>
                 owners.Of(eval, eval.Name.Insert("eval".Length, "sha"), WithSource(eval.Name)) with
                 {
-                    MustBeAlone = request => Find(request, 1) is { } source && MayList(source, request),
+                    MustBeAlone = request => Find(request, 1) is { } source && EvalCommands.MayList(source, request),
                 }
             ),
             new("script", -2, (_, request) => RunAsync(request))
@@ -45,27 +46,6 @@ internal sealed class ScriptCommands(OwnerCommands owners, ScriptSources sources
                 ],
             },
         ];
-
-    // A script that lists keys must see the earlier requests of its pipeline, and none of the later ones.
-    private static bool MayList(ReadOnlyMemory<byte> source, Words request)
-    {
-        try
-        {
-            for (var index = 3 + EvalCommands.KeyCountOf(request); index < request.Count; index++)
-            {
-                if (StoreCommands.Find(request.Word(index)) is { ListsKeys: true })
-                {
-                    return true;
-                }
-            }
-
-            return Script.Of(source).NamesListing;
-        }
-        catch (CommandException)
-        {
-            return false; // the request fails with this error when it runs
-        }
-    }
 
     private Words Remembered(Words request)
     {

@@ -109,6 +109,30 @@ public sealed class ScriptTests
         Assert.Equal(new Reply.Error(error), Eval($"return redis.pcall('{command}', 'string')"));
 
     [Fact]
+    public void One_run_finds_all_patterns_that_a_script_lists()
+    {
+        var needed = Assert.Throws<QueryNeededException>(() =>
+            Eval("redis.call('set', 'string', 'new') for i = 1, 100 do redis.call('keys', i .. ':*') end")
+        );
+        Assert.Equal(100, Assert.IsType<Query.AllKeys>(needed.Query).Listings.Count);
+        Assert.Empty(_keys.Journal);
+    }
+
+    [Fact]
+    public async Task A_flush_announces_the_keys_that_it_deletes()
+    {
+        _keys.NotesEvents = true;
+        _keys.Run(Words.Of("set", "string", "v"));
+        var needed = Assert.Throws<QueryNeededException>(() => _keys.Run(Words.Of("flushdb")));
+        var listing = Assert.Single(Assert.IsType<Query.AllKeys>(needed.Query).Listings);
+        await listing.ExtendAsync(1, static _ => Task.FromResult(new ListOutcome.Page([], null)));
+        _keys.UseResults(needed.Results);
+
+        Assert.Equal(Reply.Ok, _keys.Run(Words.Of("flushdb")));
+        Assert.Contains(new Change.Event("string", "del"), _keys.Journal);
+    }
+
+    [Fact]
     public void A_read_only_script_publishes_nothing()
     {
         Assert.IsType<Reply.Error>(_keys.Run(Words.Of("eval_ro", "return redis.pcall('publish', 'channel', 'x')", 0)));

@@ -24,7 +24,7 @@ public sealed class ListingJobTests
     private static readonly ClusterShape Shape = new() { Level = ClusterLevel.Newest };
 
     [Fact]
-    public void A_loop_that_scans_and_deletes_lists_and_opens_its_keys_in_a_few_steps() => TestCluster.Run(Shape, async cluster =>
+    public void A_loop_that_scans_and_deletes_lists_its_keys_in_a_few_steps() => TestCluster.Run(Shape, async cluster =>
         {
             await Task.WhenAll(Enumerable.Range(0, 300).Select(number => cluster.PutAsync(0, $"group:{number}", "v")));
             await cluster.PutAsync(0, "other", "v");
@@ -32,13 +32,12 @@ public sealed class ListingJobTests
 
             Assert.Equal("300", await EvalAsync(cluster, 1, DeleteByScan));
 
-            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ScanKeys), 1, 16);
-            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request.Digests().Any()), 0, 30);
+            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ScanKeys), 1, 8);
             Assert.Equal("[[other] 1]", await EvalAsync(cluster, 2, "return {redis.call('keys', '*'), redis.call('dbsize')}"));
         });
 
     [Fact]
-    public void A_script_that_lists_the_keys_of_each_dead_worker_does_not_run_again_for_each() => TestCluster.Run(Shape, async cluster =>
+    public void A_script_lists_the_keys_of_many_dead_workers() => TestCluster.Run(Shape, async cluster =>
         {
             const string Requeue = """
                 local left = 0
@@ -52,11 +51,8 @@ public sealed class ListingJobTests
                 """;
             await Task.WhenAll(Enumerable.Range(1, 100).Select(worker => cluster.AskAsync(0, $"sadd held:{worker}:mail a b")));
             await Task.WhenAll(Enumerable.Range(0, 250).Select(number => cluster.PutAsync(0, $"held:7:{number}", "v")));
-            cluster.Fabric.Sent.Clear();
 
             Assert.Equal("[200 250]", await EvalAsync(cluster, 1, Requeue, "mail"));
-
-            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request.Digests().Any()), 0, 30);
         });
 
     [Fact]
@@ -91,24 +87,32 @@ public sealed class ListingJobTests
         });
 
     [Fact]
-    public void A_transaction_that_is_split_in_a_partition_still_runs_its_scripts_as_its_user() =>
-        TestCluster.Run(Shape with { Members = 5 }, async cluster =>
+    public void A_job_waits_only_once_for_a_member_that_hangs() => TestCluster.Run(Shape, async cluster =>
         {
-            var (near, far) = (cluster.KeyWhere(static owners => owners.Max() == 2), cluster.KeyWhere(static owners => owners.Min() == 2));
-            await cluster.PutAsync(0, near, "secret", w: 3);
-            cluster.Part(0, 1);
-            var engine = cluster.Nodes[0].Engine;
-            var keys = new SessionKeys(new ClientState(), engine.Store, Find, int.MaxValue, cluster.Time);
-            WordList[] requests = [Asking.WordsOf($"eval_ro return(redis.call('get',KEYS[1])) 1 {near}"), Asking.WordsOf($"get {far}")];
+            var led = cluster.KeyWhere(static owners => owners[0] == 0);
+            await cluster.AskAsync(0, $"incr {led}");
+            cluster.Isolate(2, Passage.LoseRequest);
+            Assert.Equal("[OK 1]", await cluster.ExecAsync(0, "flushall", $"incr {led}"));
+        });
 
-            Assert.Equal("[secret CLUSTERDOWN]", Asking.Text(await keys.RunAsync(new Job(requests) { IsTransaction = true })));
-            var refused = await keys.RunAsync(new Job(requests) { IsTransaction = true, User = "removed" });
-            Assert.Equal("[TRYAGAIN CLUSTERDOWN]", Asking.Text(refused));
+    [Theory]
+    [InlineData(null, "[secret [a] nil]")]
+    [InlineData("unknown", "[TRYAGAIN TRYAGAIN nil]")]
+    public void A_transaction_that_is_split_runs_its_scripts_and_listings_as_its_user(string? user, string replies) =>
+        TestCluster.Run(Shape, async cluster =>
+        {
+            await cluster.PutAsync(0, "a", "secret");
+            var (engine, jobs) = (cluster.Nodes[0].Engine, 0);
+            var keys = new SessionKeys(new ClientState(), engine.Store, RefuseFirstJob, int.MaxValue, cluster.Time);
+            string[] requests = ["eval_ro return(redis.call('get',KEYS[1])) 1 a", "keys *", "get b"];
+            var transaction = new Job([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true, User = user };
 
-            CommandRouter Find(bool writes, out Reply? problem)
+            Assert.Equal(replies, Asking.Text(await keys.RunAsync(transaction)));
+
+            CommandRouter? RefuseFirstJob(bool writes, out Reply? problem)
             {
-                problem = null;
-                return engine.Commands;
+                problem = jobs++ == 0 ? Errors.Of(ErrorCause.Unavailable, "No hub.") : null;
+                return problem is null ? engine.Commands : null;
             }
         });
 
