@@ -21,6 +21,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
 {
     private readonly Dictionary<Slot, Claim> _claims = claim == default ? work.FailedLoans ?? [] : new() { [work.Slot] = claim };
     private readonly List<SlotLead> _entered = claim.Lead is { } lead ? [lead] : [];
+    private readonly HashSet<Slot> _used = []; // the slots on which a reply may depend
     private HashSet<Slot>? _found; // the slots of the keys that jobs have missed
     private HashSet<Slot>? _busy; // those of them that other work has
     private int _checked; // the number of entered slots that were asked whether they allow a saved read
@@ -57,6 +58,11 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     /// <inheritdoc/>
     public override Admission Admit(JobRequest request, Job job, Slot slot)
     {
+        if (job.Purpose != SlotPurpose.None)
+        {
+            _used.Add(slot);
+        }
+
         if (_busy?.Contains(slot) == true)
         {
             request.NoteFoundSlots(_found!);
@@ -154,6 +160,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     {
         if (key.Certainty == Certainty.Strict)
         {
+            _used.Add(Slot.Of(key.Key));
             return true;
         }
 
@@ -175,12 +182,17 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     }
 
     /// <inheritdoc/>
-    /// <remarks>A slot that was given up counts too, since a job may have read it before.</remarks>
+    /// <remarks>A slot that was given up counts only if a job may have used it before. It would block the others (rule 8).</remarks>
     protected override void AddBallots(Proposal proposal, KeyDigest[]? digests)
     {
         var bySlot = _entered.Count > 1 ? digests?.ToLookup(static digest => Slot.Of(digest.Key)) : null;
         foreach (var lead in _entered)
         {
+            if (!IsUsable(_claims[lead.Slot]) && !_used.Contains(lead.Slot))
+            {
+                continue;
+            }
+
             proposal.Add(lead, bySlot is null ? digests : [.. bySlot[lead.Slot]]);
         }
     }
