@@ -204,6 +204,8 @@ internal sealed class FaultDriver
         await LastAsync(fault);
         if (_world.Shape.Bank is not null && !await UntilAsync(() => node.AllRememberMoreThan(tideOfCopy)))
         {
+            Begun--;
+            _world.Trace.Note("fault", $"#{fault.Number} is skipped: the faults ended before every member could detect the rollback");
             return;
         }
 

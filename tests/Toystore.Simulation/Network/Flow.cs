@@ -133,10 +133,17 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
             return false;
         }
 
-        if (frame.Type.IsIdempotent() && wire.Happens(wire.Duplication) && !FrameTypes.HasManyWrites(bytes))
+        if (frame.Type.IsIdempotent() && wire.Happens(wire.Duplication))
         {
-            network.Trace.Note(wire.Name, $"#{number} doubled {frame}");
-            Straggle(bytes, frame);
+            if (FrameTypes.HasManyWrites(bytes))
+            {
+                network.Trace.Note(wire.Name, $"#{number} does not double the writes of {frame}");
+            }
+            else
+            {
+                network.Trace.Note(wire.Name, $"#{number} doubled {frame}");
+                Straggle(bytes, frame);
+            }
         }
 
         if (

@@ -17,9 +17,13 @@ internal static class Commands
     /// <summary>Runs a seed twice.</summary>
     public static string Twice(ulong seed) => $"{Program} --seed {seed} --twice 1";
 
+    /// <summary>Finds the next seed whose trace has these texts.</summary>
+    public static string Find(ulong first, IReadOnlyList<string> reaches) =>
+        $"{Program} --first {first} {string.Join(' ', reaches.Select(static text => $"--reaches \"{text}\""))}";
+
     /// <summary>The body of a test that fails as long as the seed does.</summary>
     public static string Test(ulong seed, IReadOnlyList<Fault> faults) =>
-        $"Assert.Null(Replay.Failure({seed}, [{Numbers(faults, ", ")}]));";
+        $"AssertPasses({seed}, reaches: [TEXT], faults: [{Numbers(faults, ", ")}]);";
 
     private static string Numbers(IReadOnlyList<Fault> faults, string separator) =>
         string.Join(separator, faults.Select(fault => fault.Number));

@@ -6,27 +6,37 @@ namespace Toystore.Simulation.Programs;
 /// <summary>Runs a seed again, with all of its faults or with some of them.</summary>
 internal static class Replay
 {
-    /// <summary>
-    /// What is wrong with a seed; null if nothing is. For tests: <c>Assert.Null(Replay.Failure(42, [3, 7]))</c> runs it with two of its
-    /// faults.
-    /// </summary>
+    /// <summary>Runs a seed for a test, and returns what is wrong with it; null if nothing is.</summary>
     /// <param name="seed">The seed.</param>
+    /// <param name="reaches">Texts that lines of the trace must contain, in this order; at least one. They show that the seed still tests
+    /// what it was kept for.</param>
     /// <param name="faults">Numbers of the faults to keep, which may be none; null for all that the seed draws.</param>
-    /// <param name="reaches">Texts that lines of the trace must contain, in this order. They show that the seed still tests what it
-    /// was kept for.</param>
-    public static string? Failure(ulong seed, IReadOnlyList<int>? faults = null, IReadOnlyList<string>? reaches = null)
+    public static string? Failure(ulong seed, IReadOnlyList<string> reaches, IReadOnlyList<int>? faults = null)
     {
-        var awaited = new Queue<string>(reaches ?? []);
+        ArgumentOutOfRangeException.ThrowIfZero(reaches.Count);
         var chosen = faults is null ? null : Choose(SimulationRun.Run, seed, faults);
-        var result = SimulationRun.Run(seed, new RunOptions { Faults = chosen, Listener = Hear });
+        var (result, missed) = Follow(SimulationRun.Run, seed, reaches, chosen);
         if (result.Kind != FailureKind.None)
         {
             return $"{result.Kind}, found by {result.Oracle}: {result.Message}\n{string.Join('\n', result.LastEvents)}";
         }
 
-        return awaited.TryPeek(out var missed)
-            ? $"Seed {seed} no longer reaches \"{missed}\". Find one that does, or script the test."
-            : null;
+        return missed is null
+            ? null
+            : $"Seed {seed} no longer reaches \"{missed}\". This finds one that does, with all its faults:\n{Commands.Find(seed, reaches)}";
+    }
+
+    /// <summary>Runs a seed. Also returns the first of the texts that its trace lacks, or null if it has them all in order.</summary>
+    public static (RunResult Result, string? Missed) Follow(
+        RunSeed run,
+        ulong seed,
+        IReadOnlyList<string> reaches,
+        IReadOnlyList<Fault>? faults = null
+    )
+    {
+        var awaited = new Queue<string>(reaches);
+        var result = run(seed, new RunOptions { Faults = faults, Listener = Hear });
+        return (result, awaited.FirstOrDefault());
 
         void Hear(string line)
         {

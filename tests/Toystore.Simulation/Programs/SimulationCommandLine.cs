@@ -39,6 +39,12 @@ internal sealed class SimulationCommandLine
         "--faults",
         "Run the seed with these of its faults only, or with 'none'."
     );
+    private readonly Option<string[]> _reaches = new("--reaches")
+    {
+        Description =
+            "Find the first seed whose trace has this text; repeat it for several, in order. --seeds: how many to try. [default: 1000]",
+        HelpName = "TEXT",
+    };
     private readonly Option<TimeSpan?> _shrink = Choices.Minutes(
         "--shrink",
         "Spend at most so much time on leaving out faults of a seed that failed; 0 for none. [default: 1]",
@@ -151,6 +157,7 @@ internal sealed class SimulationCommandLine
                     _twice,
                     _threads,
                     _faults,
+                    _reaches,
                     _shrink,
                     _measureIdle,
                     _swim,
@@ -174,6 +181,8 @@ internal sealed class SimulationCommandLine
                         : parsed.GetValue(_topology) ? await OnItsOwnThreadAsync(() => MeasureTopology(parsed))
                         : parsed.GetValue(_measureIdle) ? await OnItsOwnThreadAsync(() => MeasureIdle(parsed))
                         : parsed.GetResult(_mutations) is not null ? await HuntAsync(parsed, cancellationToken)
+                        : parsed.GetValue(_reaches) is { Length: > 0 } reaches
+                            ? await OnItsOwnThreadAsync(() => Find(parsed, reaches, cancellationToken))
                         : await OnItsOwnThreadAsync(() => Run(parsed, cancellationToken));
                 }
                 catch (UsageException e)
@@ -235,7 +244,7 @@ internal sealed class SimulationCommandLine
     {
         foreach (
             var option in (Option[])
-                [_seeds, _first, _minutes, _trace, _twice, _threads, _faults, _shrink, _measureIdle, _mutations, _json, other]
+                [_seeds, _first, _minutes, _trace, _twice, _threads, _faults, _shrink, _measureIdle, _mutations, _json, _reaches, other]
         )
         {
             if (parsed.GetResult(option) is { Implicit: false })
@@ -265,7 +274,7 @@ internal sealed class SimulationCommandLine
 
     private Task<int> HuntAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        foreach (var option in (Option[])[_seed, _first, _minutes, _trace, _twice, _faults, _shrink, _json])
+        foreach (var option in (Option[])[_seed, _first, _minutes, _trace, _twice, _faults, _shrink, _json, _reaches])
         {
             if (parsed.GetResult(option) is { Implicit: false })
             {
@@ -284,6 +293,41 @@ internal sealed class SimulationCommandLine
             },
             cancellationToken
         );
+    }
+
+    private int Find(ParseResult parsed, string[] reaches, CancellationToken cancellationToken)
+    {
+        foreach (var option in (Option[])[_seed, _minutes, _trace, _twice, _threads, _faults, _shrink, _json])
+        {
+            if (parsed.GetResult(option) is { Implicit: false })
+            {
+                throw new UsageException($"--reaches takes --first and --seeds only: leave out {option.Name}.");
+            }
+        }
+
+        var (first, count) = (parsed.GetValue(_first) ?? 1, parsed.GetValue(_seeds) ?? 1000);
+        for (var seed = first; seed < first + count; seed++)
+        {
+            if (cancellationToken.IsCancellationRequested)
+            {
+                return ExitCode.Interrupted;
+            }
+
+            var (result, missed) = Replay.Follow(_actions.Run, seed, reaches);
+            if (result.Kind != FailureKind.None)
+            {
+                _terminal.Output.WriteLine($"Seed {seed} fails: {Commands.Replay(seed)}");
+                return ExitCode.Of(result.Kind);
+            }
+
+            if (missed is null)
+            {
+                _terminal.Output.WriteLine($"Seed {seed} reaches every text.");
+                return ExitCode.Done;
+            }
+        }
+
+        throw new UsageException($"None of {count} seeds from {first} reaches every text. Check the texts, or raise --seeds.");
     }
 
     private int Run(ParseResult parsed, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Changes;
 
@@ -121,6 +122,25 @@ public sealed class JoiningTests
             await world.PassAsync(100);
             Assert.False(world[3].HasTopology);
             Assert.Equal(world[3].Agreement.Departure, world[3].Agreement.Problem);
+        });
+
+    [Fact]
+    public void A_newcomer_that_can_call_no_member_is_given_the_topology_that_names_it() => AgreementWorld.RunFounded(3, async world =>
+        {
+            foreach (var member in world.Nodes)
+            {
+                world.Fabric[new NodeId(4), member.Id].Rule = static request =>
+                    request is PeerRequest.Enter ? Passage.Deliver : Passage.Refuse;
+            }
+
+            var entry = new PeerRequest.Enter(new Member(new NodeId(4), new Endpoint("127.0.0.1", 7004)));
+            var soon = Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), world.Time);
+            await new LoopNetwork(world.Fabric, new NodeId(4)).CallAsync(world[0].Id, default, entry, soon, CancellationToken.None);
+            await world.PassAsync(60_000);
+            Assert.Equal(4, Members(world[0]).Length);
+            var newcomer = await world.StartNewcomerAsync(4, 7004);
+            await world.PassAsync(120_000);
+            Assert.Equal(world[0].Agreement.Epoch, newcomer.Agreement.Epoch);
         });
 
     [Fact]

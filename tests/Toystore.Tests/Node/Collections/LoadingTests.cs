@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
@@ -98,6 +99,45 @@ public sealed class LoadingTests
                 await cluster.PassAsync(2000);
                 Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
                 Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
+            }
+        );
+
+    // Each link takes one call for elements in 5 ms, as if other loads had filled it.
+    [Fact]
+    public void A_collection_is_loaded_through_links_that_take_few_calls() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.PassAsync(3000);
+                cluster.Part(owners[0]);
+                Assert.Equal("20", await cluster.AskAsync(owners[1], $"sadd {{t}} {Members(20)}"));
+                cluster.Heal();
+                foreach (var other in owners[1..])
+                {
+                    var last = cluster.Time.GetTimestamp();
+                    cluster.Link(other, owners[0]).Rule = static _ => Passage.Refuse; // no hints
+                    cluster.Link(owners[0], other).Rule = request =>
+                    {
+                        if (request is PeerRequest.Rounds)
+                        {
+                            return Passage.Refuse;
+                        }
+
+                        if (request is PeerRequest.ScanElements || (request is PeerRequest.ReadContainer read && read.Key != (Key)"{t}"))
+                        {
+                            if (cluster.Time.GetElapsedTime(last).TotalMilliseconds < 5)
+                            {
+                                return Passage.Overload;
+                            }
+
+                            last = cluster.Time.GetTimestamp();
+                        }
+
+                        return Passage.Deliver;
+                    };
+                }
+
+                Assert.Equal("20", await cluster.AskAsync(owners[0], "scard {t}"));
             }
         );
 

@@ -118,6 +118,39 @@ public sealed class TidyingTests
         );
 
     [Fact]
+    public void Elements_of_a_collection_that_a_new_one_has_replaced_are_purged() =>
+        Run(
+            async (cluster, _) =>
+            {
+                await cluster.AskAsync(0, "sadd {t} a b c");
+                await cluster[1].DeleteAsync("{t}");
+                await cluster.AskAsync(0, "sadd {t} d");
+                await cluster.PassAsync(600_000);
+                Assert.Equal((2, 2, 2), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            }
+        );
+
+    [Theory]
+    [InlineData("expire {t} 5", "none")]
+    [InlineData("set {t} v", "string")]
+    public void Elements_are_purged_when_a_later_concurrent_write_ends_their_collection(string write, string type) =>
+        TestCluster.Run(new ClusterShape(R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            await cluster.AskAsync(0, "sadd {t} a");
+            await cluster.PassAsync(10);
+            cluster.Part(0);
+            Assert.Equal("1", await cluster.AskAsync(0, "sadd {t} b"));
+            await cluster.PassAsync(10);
+            await cluster.AskAsync(1, write);
+            cluster.Heal();
+            await cluster.PassAsync(600_000);
+            var left = type == "none" ? 0 : 1;
+            Assert.Equal((left, left, left), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            Assert.Equal(type, await cluster.AskAsync(0, "type {t}"));
+        });
+
+    [Fact]
     public void A_collection_begins_empty_where_one_was_deleted_by_its_key_alone() =>
         Run(
             async (cluster, _) =>

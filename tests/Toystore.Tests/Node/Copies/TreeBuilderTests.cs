@@ -83,6 +83,56 @@ public sealed class TreeBuilderTests
         );
 
     [Fact]
+    public void A_slot_is_scanned_again_soon_after_its_first_read_error() =>
+        Run(
+            async (loop, disk) =>
+            {
+                var conditions = new DiskConditions { ReadsFromMemory = 0 };
+                await using var store = new SimulatedStore(disk, new Life(loop, "n1"), new Chance(8), conditions);
+                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new FakeLogger());
+                builder.Start();
+                await WriteAsync(store, [], 0, 1);
+                await builder.Built;
+                var slot = Slot.Of(KeyOf(0));
+                conditions.ReadErrors = 1;
+                store.Trees.Suspect(slot);
+                await loop.PassAsync(TimeSpan.FromSeconds(3));
+                Assert.False(store.Trees.IsReady(slot));
+                conditions.ReadErrors = 0;
+                await loop.PassAsync(TimeSpan.FromSeconds(20));
+                Assert.True(store.Trees.IsReady(slot));
+            }
+        );
+
+    // One by one, the slots would take 16,384 reads of 10 ms.
+    [Fact]
+    public void A_second_of_read_errors_at_the_start_does_not_have_all_slots_scanned_one_by_one() =>
+        Run(
+            async (loop, disk) =>
+            {
+                var all = new Dictionary<Key, VersionsHash>();
+                await using (var first = Open(loop, disk))
+                {
+                    await WriteAsync(first, all, 0, 100);
+                }
+
+                var conditions = new DiskConditions
+                {
+                    ReadsFromMemory = 0,
+                    ReadErrors = 1,
+                    Read = Latency.Microseconds(10_000),
+                };
+                await using var store = new SimulatedStore(disk, new Life(loop, "n1"), new Chance(8), conditions);
+                await using var builder = new TreeBuilder(store, new UntidySlots(static _ => false), new NodeClock(loop), new FakeLogger());
+                builder.Start();
+                await loop.PassAsync(TimeSpan.FromSeconds(1));
+                conditions.ReadErrors = 0;
+                await loop.PassAsync(TimeSpan.FromSeconds(25));
+                AssertTrees(store, all);
+            }
+        );
+
+    [Fact]
     public void A_scan_finds_what_is_untidy() =>
         Run(
             async (loop, disk) =>

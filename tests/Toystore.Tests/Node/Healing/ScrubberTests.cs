@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Healing;
@@ -106,6 +107,44 @@ public sealed class ScrubberTests
                 Assert.InRange(cluster.Nodes[0].Engine.Repairs.Scrub!.Bytes, 200_000, 900_000);
             }
         );
+
+    [Fact]
+    public void An_unreadable_slot_is_found_without_scanning_all_slots_one_by_one() => TestCluster.Run(Shape, async cluster =>
+        {
+            await cluster.PutAsync(0, K, "value", w: 3);
+            var store = cluster.Nodes[1].Store;
+            store.SpoilBlockOf(K);
+            await cluster.PassAsync(2 * Minute);
+            Assert.False(store.IsSpoiled(K));
+            Assert.InRange(store.Pages, 1, 200);
+        });
+
+    [Fact]
+    public void An_element_in_an_unreadable_block_is_restored() =>
+        TestCluster.Run(Shape with { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            await cluster.AskAsync(0, "sadd {t} a b");
+            await cluster.PassAsync(10 * Minute);
+            cluster.Nodes[1].Store.SpoilBlockOf(ThreeOwners.Added.Key);
+            await cluster.PassAsync(3 * Minute);
+            Assert.False(cluster.Nodes[1].Store.IsSpoiled(ThreeOwners.Added.Key));
+        });
+
+    [Fact]
+    public void A_tombstone_in_an_unreadable_block_is_repaired_after_the_other_owners_have_swept_it() =>
+        TestCluster.Run(Shape, async cluster =>
+        {
+            var store = cluster.Nodes[1].Store;
+            await cluster.PutAsync(0, K, "value", w: 3);
+            await cluster[0].DeleteAsync(K, new WriteOptions { W = 3 });
+            var tombstone = (await store.Kept.GetAsync(StoreKey.Data(K), default)).Bytes.ToArray();
+            await cluster.PassAsync(10 * Minute);
+            Assert.Equal(0, await cluster.RecordsAsync(0));
+            await store.Kept.WriteAsync(new StoreBatch().Put(StoreKey.Data(K), tombstone), Durability.Fsync, default);
+            store.SpoilBlockOf(K);
+            await cluster.PassAsync(3 * Minute);
+            Assert.False(store.IsSpoiled(K));
+        });
 
     [Fact]
     public void It_can_be_switched_off() =>

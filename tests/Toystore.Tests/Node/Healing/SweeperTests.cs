@@ -253,6 +253,18 @@ public sealed class SweeperTests
         });
 
     [Fact]
+    public void A_record_that_cannot_be_read_at_its_sweep_is_swept_later() =>
+        Run(async world =>
+        {
+            await world.MergeAsync(K, Deleted(A, 1));
+            world.Store.MakeUnreadable(K);
+            await world.RaiseAsync(K, 2);
+            world.Store.MakeReadable(K);
+            await world.RaiseAsync(K, 3);
+            Assert.Equal(0, await world.CountAsync());
+        });
+
+    [Fact]
     public void A_record_that_is_not_whole_is_not_swept() =>
         Run(async world =>
         {

@@ -100,6 +100,13 @@ public sealed class GuestTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_node_without_a_topology_takes_one_from_a_stranger()
+    {
+        var decree = Decree.First(new SeedList([One], new byte[8]), 5, [new AcceptorName(One, new DiskId(3))], new byte[4]);
+        Assert.True(Guests.MayAsk(Directory(1, [2, 3]) with { Epoch = default }, Register(new RegisterRequest.Learn(decree))));
+    }
+
+    [Fact]
     public async Task A_new_member_is_reached_at_once_and_one_that_has_moved_at_its_new_address()
     {
         _one.Follow(Directory(1, [1]));

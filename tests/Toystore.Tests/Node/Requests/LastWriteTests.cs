@@ -1,7 +1,9 @@
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -87,6 +89,47 @@ public sealed class LastWriteTests
         });
 
     [Fact]
+    public void A_last_write_of_a_stand_in_is_above_what_the_only_owner_holds() =>
+        TestCluster.RunBothWays(new ClusterShape(2, 1, 1, 1), async cluster =>
+        {
+            var key = await WriteAheadAsync(cluster);
+            cluster.Link(0, 1).Rule = static request => request is PeerRequest.Store ? Passage.Deliver : Passage.Refuse;
+            await cluster.PutAsync(0, key, "second");
+            Assert.Equal("second", await cluster.ReadAsync(1, key));
+        });
+
+    [Fact]
+    public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() =>
+        TestCluster.RunBothWays(new ClusterShape(2, 1, 1, 1), async cluster =>
+        {
+            var key = await WriteAheadAsync(cluster);
+            cluster.FollowAll(cluster.Leaving(1));
+            cluster.Link(0, 1).Rule = static request => request is PeerRequest.CoordinateWrite ? Passage.Refuse : Passage.Deliver;
+            await cluster.PutAsync(0, key, "second");
+            Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadLast);
+            Assert.Equal("second", await cluster.ReadAsync(1, key));
+        });
+
+    [Fact]
+    public void A_last_write_whose_coordinator_loses_the_slot_is_not_done_below_an_earlier_one() =>
+        TestCluster.Run(new ClusterShape(Members: 4) { BatchesSingleWrites = false }, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners.Contains(3), "lww:");
+            var moving = cluster.Leaving(3);
+            var readNew = moving.Step(moving.AllDone())!;
+            cluster.Follow(readNew.Step(readNew.AllDone())!, [0, 1, 2]);
+            cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
+            await cluster.PutAsync(0, key, "first", w: 3);
+            for (var other = 0; other < 3; other++)
+            {
+                cluster.Link(3, other).Rule = static request => request is PeerRequest.Store ? Passage.Deliver : Passage.Refuse;
+            }
+
+            var unknown = Assert.IsType<WriteOutcome.Unknown>(await cluster[3].PutAsync(key, TestCluster.Value("second")));
+            Assert.Contains("slot moved", unknown.ToString(), StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_retried_write_that_has_to_be_minted_anew_is_so() =>
         TestCluster.RunBothWays(async cluster =>
         {
@@ -167,6 +210,15 @@ public sealed class LastWriteTests
             var outcome = await cluster[1].PutAsync("lww:k", TestCluster.Value("second"));
             Assert.IsType<WriteOutcome.Unknown>(outcome);
         });
+
+    // Writes a key that only the second node owns, while its clock is ahead.
+    private static async Task<Key> WriteAheadAsync(TestCluster cluster)
+    {
+        var key = cluster.KeyWhere(static owners => owners[0] == 1, "lww:");
+        cluster.Nodes[1].Clock.Ahead = TimeSpan.FromSeconds(5);
+        await cluster.PutAsync(1, key, "first");
+        return key;
+    }
 
     // How many milliseconds a store takes to its owner, and its answer back.
     private static void SlowStores(Link link, int there, int back)

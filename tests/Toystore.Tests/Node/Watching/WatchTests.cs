@@ -286,6 +286,38 @@ public sealed class WatchTests
         });
 
     [Fact]
+    public void A_watch_catches_up_on_more_keys_than_the_owners_read_at_once() =>
+        Run(async cluster =>
+        {
+            var keys = Enumerable.Range(0, 30).Select(index => $"{{{cluster.KeyOf(1, 2, 3)}}}{index:00}").ToList();
+            var first = await TestWatcher.StartAsync(cluster, 0);
+            first.Dispose();
+            foreach (var key in keys)
+            {
+                await cluster.PutAsync(1, key, "v");
+            }
+
+            for (var other = 1; other < 5; other++)
+            {
+                var readsAt = new List<long>();
+                cluster.Link(0, other).Delay = static () => TimeSpan.FromMilliseconds(1);
+                cluster.Link(0, other).Rule = request =>
+                {
+                    if (request is PeerRequest.Watch or PeerRequest.Rounds)
+                    {
+                        return Passage.Deliver;
+                    }
+
+                    readsAt.Add(cluster.Time.GetTimestamp());
+                    return readsAt.Count > 4 && readsAt[^5] == readsAt[^1] ? Passage.Overload : Passage.Deliver;
+                };
+            }
+
+            using var second = await TestWatcher.StartAsync(cluster, 0, options: new() { Cursor = first.Cursor });
+            Assert.Equal(keys.Select(static key => $"written {key}"), (await second.TakeAsync(5000)).Distinct().Order());
+        });
+
+    [Fact]
     public void A_watch_ends_when_its_node_stops() =>
         Run(async cluster =>
         {

@@ -133,6 +133,28 @@ public class GoodHistoryTests
     }
 
     [Fact]
+    public void A_write_of_a_batch_may_be_replaced_before_any_disk_shows_it()
+    {
+        var script = new Script();
+        var (first, second) = (script.Put(key: Script.Lww), script.Put(key: Script.Lww, client: 2));
+        script.Write(second, 0, 1);
+        script.History.End(first, new WriteOutcome.Done(default, 2, WriteDurability.Fsync));
+        script.AssertFine();
+    }
+
+    [Fact]
+    public void A_last_write_may_be_replaced_before_it_is_acknowledged()
+    {
+        var script = new Script();
+        var first = script.Put(key: Script.Lww);
+        script.Mint(first, 0);
+        script.Write(script.Put(key: Script.Lww, client: 2), 0, 1);
+        script.Done(first);
+        Assert.Equal(["v2"], script.Read(3, Script.Lww, 0, 1)!.Shown);
+        script.AssertFine();
+    }
+
+    [Fact]
     public void A_run_ends_well_when_all_owners_agree()
     {
         var script = new Script();

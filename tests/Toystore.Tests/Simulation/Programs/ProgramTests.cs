@@ -196,7 +196,7 @@ public sealed partial class ProgramTests : IDisposable
                     "with these alone: LostWrite, found by AnOracle\n  it broke with 2 faults\n",
                     "-- --seed 42 --trace\n",
                     "-- --seed 42 --faults 3,7 --trace\n",
-                    "Assert.Null(Replay.Failure(42, [3, 7]));\n",
+                    "AssertPasses(42, reaches: [TEXT], faults: [3, 7]);\n",
                 ]
         )
         {
@@ -371,6 +371,20 @@ public sealed partial class ProgramTests : IDisposable
         Assert.Equal("2.00 h, 360 times real time", texts["virtual time"]);
         Assert.Equal("1,234 done, 0 not done, 0 unknown", texts["writes"]);
         Assert.Equal("seed 17, for 11 s", texts["still runs"]);
+    }
+
+    [Fact]
+    public async Task A_search_finds_the_first_seed_whose_trace_has_the_texts_in_order()
+    {
+        _run = (seed, options) =>
+        {
+            options!.Listener!(seed >= 7 ? "wiped" : "refilled");
+            options.Listener(seed >= 7 ? "refilled" : "wiped");
+            return ScriptedRuns.Passed(seed);
+        };
+        Assert.Equal(ExitCode.Usage, await RunAsync("--seeds", "6", "--reaches", "wiped", "--reaches", "refilled"));
+        Assert.Equal(ExitCode.Done, await RunAsync("--first", "5", "--reaches", "wiped", "--reaches", "refilled"));
+        Assert.Equal("Seed 7 reaches every text.", LastLine());
     }
 
     [Fact]

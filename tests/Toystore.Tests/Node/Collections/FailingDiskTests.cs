@@ -1,0 +1,151 @@
+using Toystore.Node;
+using Toystore.Node.Collections;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+using static Toystore.Tests.Node.Collections.ThreeOwners;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Collections whose records some disks refuse or delay, so that memory and disks differ.</summary>
+public sealed class FailingDiskTests
+{
+    [Fact]
+    public void An_item_is_not_popped_again_when_the_leaders_disk_shows_the_pop_late() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "rpush {t} a b c d");
+                Assert.Equal("a", await cluster.AskAsync(owners[0], "lpop {t}"));
+                await cluster.PassAsync(1000);
+                cluster.Nodes[owners[0]].Store.HoldWrites();
+                Assert.Equal("b", await cluster.AskAsync(owners[0], "lpop {t}"));
+                var next = cluster.AskAsync(owners[0], "lpop {t}");
+                await cluster.PassAsync(100);
+                cluster.Nodes[owners[0]].Store.ReleaseWrites();
+                Assert.Equal("c", await next);
+                Assert.Equal("[d]", await cluster.AskAsync(owners[0], "lrange {t} 0 -1"));
+            }
+        );
+
+    [Fact]
+    public void An_element_that_the_leaders_disk_refused_does_not_show_after_its_removal() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await AddWithoutLeadersDiskAsync(cluster, owners);
+                cluster.Part(owners[0]);
+                Assert.Equal("1", await cluster.AskAsync(owners[1], "srem {t} b"));
+                cluster.Heal();
+                Assert.Equal("[a]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void A_collection_that_falls_back_to_a_disk_that_lacks_an_element_is_not_taken_for_whole() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[..1]);
+                cluster.Part(owners[0]);
+                await cluster.AskAsync(owners[0], "smembers {t}");
+                cluster.Heal();
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void A_write_of_several_elements_is_not_stored_in_part_by_disks_that_have_space_for_one() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "sadd {t} a");
+                await cluster.PassAsync(10);
+                cluster.Nodes.ForEach(static node => node.Store.Rule = RefuseAdded);
+                Assert.Equal("OOM", await cluster.AskAsync(owners[0], "sadd {t} b c"));
+                Assert.Equal((2, 2, 2), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            }
+        );
+
+    [Fact]
+    public void A_leader_whose_head_the_others_have_no_space_for_does_not_answer_from_its_stale_elements() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "sadd {t} a");
+                await cluster.PassAsync(10);
+                cluster.Part(owners[0]);
+                await cluster[owners[0]].PutAsync("{t}", TestCluster.Value("v"), new WriteOptions { W = 1 });
+                await cluster.PassAsync(10);
+                Assert.Equal("1", await cluster.AskAsync(owners[1], "sadd {t} b"));
+                cluster.Nodes.ForEach(static node => node.Store.Rule = static _ => StoreWrite.Full);
+                cluster.Nodes[owners[0]].Store.Rule = static _ => StoreWrite.Done;
+                cluster.Heal();
+                await cluster.ReadAsync(owners[0], "{t}"); // merges the heads at the leader
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void An_element_that_only_one_owner_had_space_for_is_awaited() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[1..]);
+                cluster.Nodes[owners[1]].Store.Rule = cluster.Nodes[owners[2]].Store.Rule = RefuseAdded;
+                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+                await AssertHeadAwaitsElementsAsync(cluster, owners[0]);
+            }
+        );
+
+    [Fact]
+    public void An_element_that_one_owner_holds_and_a_later_quorum_misses_is_awaited() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[..2]);
+                cluster.Part(owners[2]);
+                await AssertHeadAwaitsElementsAsync(cluster, owners[0]);
+            }
+        );
+
+    private static async Task AssertHeadAwaitsElementsAsync(TestCluster cluster, int leader)
+    {
+        Assert.Equal("1", await cluster.AskAsync(leader, "srem {t} a"));
+        var place = StoreKey.Data("{t}");
+        var stored = await cluster.Nodes[leader].Store.Kept.GetAsync(place, CancellationToken.None);
+        Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var record, out _));
+        Assert.True(CollectionHead.Of(record, default) is { AwaitsUntil.Value: > 0 });
+    }
+
+    // Afterwards the leader has the member b in memory and is about to read it again, but some disks lack it.
+    private static async Task AddAndRemoveFromDisksAsync(TestCluster cluster, int[] owners, int[] lacking)
+    {
+        await cluster.AskAsync(owners[0], "sadd {t} a b");
+        await cluster.PassAsync(3000);
+        Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[2]), out var element, out _));
+        await RemoveAsync(owners[0]);
+        var arrival = new PeerRequest.Store(Added.Key, element, Durability.Os, TellHigher: false, Completes: false);
+        var (sender, soon) = (cluster.Nodes[owners[2]], Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+        await sender.Network.CallAsync(cluster.Nodes[owners[0]].Id, sender.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
+        await Task.WhenAll(lacking.Select(RemoveAsync));
+
+        async Task RemoveAsync(int owner) =>
+            await cluster.Nodes[owner].Store.Kept.WriteAsync(new StoreBatch().Delete(Added), Durability.Fsync, CancellationToken.None);
+    }
+
+    private static StoreWrite RefuseAdded(StoreBatch batch) =>
+        batch.Changes.ToArray().Any(static change => change.Key == Added) ? StoreWrite.Full : StoreWrite.Done;
+
+    private static async Task AddWithoutLeadersDiskAsync(TestCluster cluster, int[] owners)
+    {
+        await cluster.AskAsync(owners[0], "sadd {t} a");
+        await cluster.PassAsync(10);
+        var store = cluster.Nodes[owners[0]].Store;
+        store.HoldWrites();
+        Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} b"));
+        store.Rule = RefuseAdded;
+        store.ReleaseWrites();
+        await cluster.PassAsync(10);
+    }
+}
