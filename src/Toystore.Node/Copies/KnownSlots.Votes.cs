@@ -11,8 +11,10 @@ namespace Toystore.Node.Copies;
 /// </content>
 internal sealed partial class KnownSlots
 {
+    private static readonly TimeSpan StoringMax = TimeSpan.FromMinutes(1); // a leader stops waiting for stores after half its timeout
+
     private readonly Dictionary<Slot, int> _restartOf = []; // under the lock: the number of each slot's last restart
-    private readonly Dictionary<Slot, SlotVote> _storedUnvoted = []; // under the lock: the last proposal stored without a vote for it
+    private readonly Dictionary<Slot, long> _storedUnvotedAt = []; // under the lock: when a proposal was last stored without a vote
     private volatile int _restarts; // raised under the lock
     private volatile MissingVotes _missing; // replaced under the lock
 
@@ -37,7 +39,7 @@ internal sealed partial class KnownSlots
         {
             lock (_lock)
             {
-                _storedUnvoted[slot] = SlotVote.Later(_storedUnvoted.GetValueOrDefault(slot), chosen with { Open = null });
+                _storedUnvotedAt[slot] = _time.GetTimestamp();
             }
         }
     }
@@ -79,7 +81,7 @@ internal sealed partial class KnownSlots
 
         lock (_lock)
         {
-            return IsLater(_storedUnvoted.GetValueOrDefault(slot), vote);
+            return _storedUnvotedAt.TryGetValue(slot, out var at) && _time.GetElapsedTime(at) < StoringMax;
         }
     }
 

@@ -79,7 +79,12 @@ internal sealed class ExchangeClient(
             return null;
         }
 
-        await pace.SpendAsync(buffer.WrittenCount + message.Length, cancellationToken);
+        // Requests of clients may be waiting for a greeting.
+        if (request is not RoundsRequest.Hello)
+        {
+            await pace.SpendAsync(buffer.WrittenCount + message.Length, cancellationToken);
+        }
+
         return RoundsCodec.ReadAnswer(message);
     }
 

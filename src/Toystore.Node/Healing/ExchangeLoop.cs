@@ -365,6 +365,16 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
         if (_introductions.MayRevealRollback(other))
         {
             await GreetAsync([other]);
+            if (!_introductions.HasAnyAnswer)
+            {
+                lock (_lock)
+                {
+                    course.From = Later(_timing.Soon);
+                    course.OrderFrom = course.From;
+                }
+
+                return false;
+            }
         }
 
         var now = _stillness.Look(course.Shared);

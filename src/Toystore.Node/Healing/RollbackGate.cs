@@ -39,9 +39,12 @@ internal sealed class RollbackGate(
     private static readonly PeerReply NotCounted = new PeerReply.Lost("this node's disk may be an older copy of itself");
 
     private readonly ConcurrentDictionary<NodeId, bool> _cleared = new(); // a set: the members whose calls no longer wait
-    private readonly Lock _lock = new(); // guards _greetings
+    private readonly Lock _lock = new(); // guards _greetings and _deadlines
     private readonly Dictionary<NodeId, Task> _greetings = []; // the latest one for each member
+    private readonly Dictionary<long, int> _deadlines = []; // counts the gated calls under way by deadline; frozen by a rollback
     private long _staleUntil = long.MinValue; // requests with a deadline up to this may have read the older disk
+
+    private bool IsRolledBack => Volatile.Read(ref _staleUntil) != long.MinValue;
 
     /// <summary>Returns the other nodes, with their replies behind this gate.</summary>
     public IPeers Around(IPeers peers) => new GatedPeers(this, peers);
@@ -80,19 +83,46 @@ internal sealed class RollbackGate(
         return true;
     }
 
-    private bool IsStale(Deadline deadline) => deadline.Timestamp <= Volatile.Read(ref _staleUntil);
+    // The calls of a request share its deadline, which identifies a request with a longer timeout than the default.
+    private bool IsStale(Deadline deadline)
+    {
+        if (!IsRolledBack)
+        {
+            return false;
+        }
+
+        lock (_lock)
+        {
+            return deadline.Timestamp <= _staleUntil || _deadlines.ContainsKey(deadline.Timestamp);
+        }
+    }
 
     private async ValueTask<PeerReply> CountAsync(NodeId from, ValueTask<PeerReply> call, Deadline deadline)
     {
-        var staleBefore = Volatile.Read(ref _staleUntil);
+        Track(deadline, 1);
         var reply = await call;
-        if (reply is PeerReply.Unreachable or PeerReply.Lost or PeerReply.Overloaded or PeerReply.StaleEpoch or PeerReply.Failed)
-        {
-            return reply;
-        }
+        var isFailure =
+            reply is PeerReply.Unreachable or PeerReply.Lost or PeerReply.Overloaded or PeerReply.StaleEpoch or PeerReply.Failed;
+        var passes = isFailure || (await ClearAsync(from, deadline) && !IsStale(deadline));
+        Track(deadline, -1);
+        return passes ? reply : NotCounted;
+    }
 
-        var isCleared = await ClearAsync(from, deadline);
-        return isCleared && !IsStale(deadline) && Volatile.Read(ref _staleUntil) == staleBefore ? reply : NotCounted;
+    private void Track(Deadline deadline, int change)
+    {
+        lock (_lock)
+        {
+            if (IsRolledBack)
+            {
+                return;
+            }
+
+            _deadlines.Remove(deadline.Timestamp, out var calls);
+            if (calls + change > 0)
+            {
+                _deadlines[deadline.Timestamp] = calls + change;
+            }
+        }
     }
 
     private async ValueTask<bool> ClearAsync(NodeId member, Deadline deadline)

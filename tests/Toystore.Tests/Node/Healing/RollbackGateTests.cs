@@ -1,3 +1,4 @@
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -84,6 +85,24 @@ public sealed class RollbackGateTests
             await cluster.StartAsync(0);
             Assert.Equal("v", await cluster.ReadAsync(2, "key", r: 3));
         });
+
+    // The second owner's reply reveals the rollback. The read must not go on to the third, which lacks the increment too.
+    [Fact]
+    public void A_read_with_a_long_timeout_does_not_count_the_older_disk_after_the_rollback_is_found() =>
+        ThreeOwners.Run(
+            async (cluster, owners) =>
+            {
+                await RollBackInPartitionAsync(cluster, owners);
+                cluster.Isolate(owners[0]);
+                cluster.Isolate(owners[1]);
+                await cluster.StartAsync(owners[1]);
+                cluster.Heal();
+                cluster.Link(owners[0], owners[2]).Believed = PeerState.Suspect;
+                var read = await cluster[owners[0]].GetAsync("{t}", new ReadOptions { Sloppy = false, Timeout = TimeSpan.FromSeconds(10) });
+                Assert.True(cluster.Nodes[owners[0]].Engine.Introductions.HasFoundOlderDisk);
+                Assert.NotEqual("1", TestCluster.Text(read));
+            }
+        );
 
     private static async Task RollBackInPartitionAsync(TestCluster cluster, int[] owners)
     {

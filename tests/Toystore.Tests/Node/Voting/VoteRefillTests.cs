@@ -251,6 +251,24 @@ public sealed class VoteRefillTests
             Assert.Equal("2", await cluster.ReadAsync(rotten, "{t}", r: 5));
         });
 
+    [Theory]
+    [InlineData(1000, true)]
+    [InlineData(120_000, false)]
+    public void A_damaged_record_loses_its_slot_only_soon_after_a_store_without_a_vote(int milliseconds, bool isLost) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "incr {t}");
+                await cluster.PassAsync(3000);
+                cluster.Lose(owners[0], VoteKind.Propose, owners[2]);
+                Assert.Equal("2", await cluster.AskAsync(owners[0], "incr {t}"));
+                await cluster.PassAsync(milliseconds);
+                var known = cluster.Nodes[owners[2]].Engine.Known;
+                Assert.True(known.LoseRecord("{t}"));
+                Assert.Equal(isLost, known.Missing.Lost.Contains(Slot.Of("{t}")));
+            }
+        );
+
     [Fact]
     public void A_damaged_promise_counts_as_a_lost_disk() =>
         Run(
