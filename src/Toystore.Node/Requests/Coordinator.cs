@@ -28,7 +28,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     /// <summary>True if enough owners of a slot for a strict read can be reached, as far as is known.</summary>
     public bool CanReadStrictly(ClusterSnapshot cluster, Slot slot) =>
-        (Reachable(cluster, slot) & OwnerSet.First(cluster.Ring.Owners(slot).Length)).Count >= cluster.Ring.QuorumsOf(slot).Strict.Reads;
+        OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, cluster.Ring.QuorumsOf(slot).Strict.Reads).Missing(cluster, slot, IsCountedOn)
+        == 0;
 
     /// <summary>Reads a key. If its slot changes meanwhile, the read starts again under the newer topology.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -276,7 +277,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     /// <summary>Returns the outcome of a write for which too few members can be reached; null if there are enough.</summary>
     public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy) =>
-        needed.Missing(Reachable(cluster, slot)) is > 0 and var missing
+        needed.Missing(cluster, slot, IsCountedOn) is > 0 and var missing
         && (sloppy ? CountStandIns(cluster, slot, missing) : 0) is var found
         && found < missing
             ? new WriteOutcome.NotDone(
@@ -285,20 +286,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             )
             : null;
 
-    private OwnerSet Reachable(ClusterSnapshot cluster, Slot slot)
-    {
-        var reachable = default(OwnerSet);
-        var owners = cluster.Ring.AllOwners(slot);
-        for (var owner = 0; owner < owners.Length; owner++)
-        {
-            if (owners[owner] == cluster.Self || (cluster.IsMember(owners[owner]) && parts.Peers.Health(owners[owner]).IsCountedOn))
-            {
-                reachable.Add(owner);
-            }
-        }
-
-        return reachable;
-    }
+    private Func<NodeId, bool> IsCountedOn => field ??= node => parts.Peers.Health(node).IsCountedOn;
 
     // Counts the members that can stand in, including this node if it is no owner, up to the number needed.
     private int CountStandIns(ClusterSnapshot cluster, Slot slot, int needed)
@@ -306,7 +294,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var count = 0;
         foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
         {
-            count += member == cluster.Self || parts.Peers.Health(member).IsCountedOn ? 1 : 0;
+            count += member == cluster.Self || IsCountedOn(member) ? 1 : 0;
             if (count == needed)
             {
                 break;

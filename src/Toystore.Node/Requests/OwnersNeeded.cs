@@ -55,6 +55,25 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
         return ofOld + ofNew - inBoth;
     }
 
+    /// <summary>
+    /// Returns the number of members needed besides the owners of a slot that are up; 0 if those are enough. This node is always up, and a
+    /// former member never is.
+    /// </summary>
+    public int Missing(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp)
+    {
+        var up = default(OwnerSet);
+        var owners = cluster.Ring.AllOwners(slot);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (owners[position] == cluster.Self || (cluster.IsMember(owners[position]) && isUp(owners[position])))
+            {
+                up.Add(position);
+            }
+        }
+
+        return Missing(up);
+    }
+
     private static int Writes(Quorums quorums, int? asked, bool isStrict)
     {
         var writes = Math.Min(asked ?? quorums.Writes, quorums.Copies);

@@ -133,7 +133,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
         // A store that refuses a write after it was sent costs this node its actor, so the router has to find another coordinator.
         var isDelete = details is { IsDelete: true };
-        if (!isOnlyCopy && (!AreEnoughUp(slot) || (_writes.Count == 0 && !coordinator.CanStore(isDelete ? null : new Value(value)))))
+        if (!isOnlyCopy && (!CanReplicate(slot) || (_writes.Count == 0 && !coordinator.CanStore(isDelete ? null : new Value(value)))))
         {
             return Leave(false);
         }
@@ -338,10 +338,10 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
         BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
-    // True if W owners are up, and all others are down or suspect. What these miss is kept for them.
-    private bool AreEnoughUp(Slot slot)
+    // True if enough owners are up, and all others are down or suspect. Those get hints.
+    private bool CanReplicate(Slot slot)
     {
-        var up = 0;
+        var areAllUp = true;
         foreach (var owner in _cluster!.Ring.AllOwners(slot))
         {
             var (isUp, isDown) =
@@ -353,11 +353,13 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
                 return false;
             }
 
-            up += isUp ? 1 : 0;
+            areAllUp &= isUp;
         }
 
-        return up >= _cluster.Ring.QuorumsOf(slot).Writes && _cluster.PositionToRead(slot) >= 0;
+        return _cluster.PositionToRead(slot) >= 0 && (areAllUp || OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0);
     }
+
+    private Func<NodeId, bool> IsUp => field ??= node => StateOf(node).IsUp;
 
     private (bool IsUp, bool IsDown) StateOf(NodeId node)
     {
