@@ -39,26 +39,26 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// Returns what is known of a member. One that refuses connections counts as up: it may be back, and otherwise its refusal comes at
     /// once, and says why.
     /// </summary>
-    public Standing StandingOf(NodeId node)
+    public CandidateState StateOf(NodeId node)
     {
         if (node == cluster.Now.Self)
         {
-            return Standing.Up;
+            return CandidateState.Up;
         }
 
         if (_watches.TryGetValue(node, out var watch) && watch.IsSilent)
         {
             Follow(node, watch); // until it answers again
-            return Standing.Silent;
+            return CandidateState.Silent;
         }
 
-        return peers.Health(node).State == PeerState.Suspect ? Standing.Silent : Standing.Up;
+        return peers.Health(node).State == PeerState.Suspect ? CandidateState.Silent : CandidateState.Up;
     }
 
     /// <summary>True if a member is likely to answer.</summary>
     public bool CanReach(NodeId node) =>
         cluster.Now.Ring.Member(node) is not null
-        && StandingOf(node) == Standing.Up
+        && StateOf(node) == CandidateState.Up
         && (node == cluster.Now.Self || peers.Health(node).State != PeerState.Refusing);
 
     /// <summary>

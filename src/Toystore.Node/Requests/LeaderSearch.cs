@@ -17,14 +17,14 @@ internal struct LeaderSearch
     private readonly ClusterSnapshot _cluster;
     private readonly Slot? _slot;
     private readonly OperationKind _kind;
-    private Func<NodeId, Standing> _standingOf;
+    private Func<NodeId, CandidateState> _stateOf;
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
     private int _redirects;
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
-    public LeaderSearch(LeaderCalls calls, Func<NodeId, Standing> standingOf, ClusterSnapshot cluster, Slot? slot, OperationKind kind)
+    public LeaderSearch(LeaderCalls calls, Func<NodeId, CandidateState> stateOf, ClusterSnapshot cluster, Slot? slot, OperationKind kind)
     {
-        (_calls, _standingOf, _cluster, _slot, _kind) = (calls, standingOf, cluster, slot, kind);
+        (_calls, _stateOf, _cluster, _slot, _kind) = (calls, stateOf, cluster, slot, kind);
         Choice =
             slot is { } only && calls.HubOf(only) is var hub && hub != default && calls.CanReach(hub)
                 ? new LeaderChoice { Node = hub, Role = LeaderRole.Hub }
@@ -39,10 +39,10 @@ internal struct LeaderSearch
         _cluster.HasBallots && (Choice.Role != LeaderRole.Owner || _cluster.Ring.Owners(_slot!.Value).Length > 2);
 
     /// <summary>Goes on after the chosen node has refused the request. <paramref name="wasReached"/>: false if it never got it.</summary>
-    public void Refused(Standing standing, bool wasReached)
+    public void Refused(CandidateState state, bool wasReached)
     {
         var asked = Choice;
-        _standingOf = _standingOf.With(asked.Node!.Value, standing);
+        _stateOf = _stateOf.With(asked.Node!.Value, state);
         Choice =
             asked.IsLastResort ? default
             : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
@@ -81,8 +81,8 @@ internal struct LeaderSearch
 
     // Operations that merge end at a fallback if the nodes keep naming each other.
     private readonly LeaderChoice Choose(bool toHub) =>
-        toHub ? new LeaderChoice { Node = Leadership.HubOf(_cluster, _standingOf), Role = LeaderRole.Borrower }
-        : Leadership.Choose(_cluster, _slot!.Value, _kind, _standingOf) is var choice && _redirects > RedirectsMax
+        toHub ? new LeaderChoice { Node = Leadership.HubOf(_cluster, _stateOf), Role = LeaderRole.Borrower }
+        : Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf) is var choice && _redirects > RedirectsMax
             ? choice with
             {
                 IsFallback = true,

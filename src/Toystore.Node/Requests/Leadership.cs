@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Legacy;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
@@ -10,15 +11,10 @@ namespace Toystore.Node.Requests;
 /// Every node makes the same choice, so all atomic operations of a slot meet at one owner. Safety does not depend on that: a leader needs a
 /// ballot (docs/protocols/atomic.md).
 /// </summary>
-/// <remarks>
-/// The caller asks the chosen node. If that refuses, the caller chooses again, with what the refusal has shown of it. A cluster below
-/// <see cref="ClusterLevel.OfBallots"/> has only this choice to keep two leaders apart. An owner that is merely silent may be at work for
-/// another client, so only operations that merge pass over it there, to a <em>fallback</em>, which runs no atomic operation.
-/// </remarks>
 internal static class Leadership
 {
     /// <summary>Returns the node to ask, given what is known of each member.</summary>
-    public static LeaderChoice Choose(ClusterSnapshot cluster, Slot slot, OperationKind kind, Func<NodeId, Standing> standingOf)
+    public static LeaderChoice Choose(ClusterSnapshot cluster, Slot slot, OperationKind kind, Func<NodeId, CandidateState> stateOf)
     {
         var owners = cluster.Ring.Owners(slot);
         var (choice, full, firstFull, firstSilent) = (default(LeaderChoice), 0, default(NodeId), default(NodeId?));
@@ -29,8 +25,8 @@ internal static class Leadership
                 continue;
             }
 
-            var standing = standingOf(owner);
-            if (standing == Standing.Up || (standing == Standing.Silent && kind != OperationKind.Merging && !cluster.HasBallots))
+            var state = stateOf(owner);
+            if (state == CandidateState.Up || LeadershipWithoutBallots.MustAsk(cluster, state, kind))
             {
                 return choice with { Node = owner };
             }
@@ -38,16 +34,16 @@ internal static class Leadership
             choice = choice with
             {
                 PassedOver = owner,
-                Why = standing,
-                IsFallback = choice.IsFallback || (!cluster.HasBallots && MayStillLead(standing, kind)),
+                Why = state,
+                IsFallback = choice.IsFallback || LeadershipWithoutBallots.MayStillLead(cluster, state, kind),
             };
-            firstSilent ??= standing == Standing.Silent ? owner : null;
+            firstSilent ??= state == CandidateState.Silent ? owner : null;
             if (choice.IsFallback && kind != OperationKind.Merging)
             {
                 return choice;
             }
 
-            if (standing == Standing.Full && full++ == 0)
+            if (state == CandidateState.Full && full++ == 0)
             {
                 firstFull = owner;
             }
@@ -55,18 +51,18 @@ internal static class Leadership
 
         // Without the last resort, a cluster whose disks are full could not be emptied.
         return full > owners.Length / 2 ? choice with { Node = firstFull, IsLastResort = true }
-            : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, standingOf), IsFallback = true }
+            : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, stateOf), IsFallback = true }
             : choice with { Node = firstSilent };
     }
 
     /// <summary>Returns the <em>hub</em>, which runs the jobs that use several slots: the member with the lowest id that is up.</summary>
-    public static NodeId? HubOf(ClusterSnapshot cluster, Func<NodeId, Standing> standingOf)
+    public static NodeId? HubOf(ClusterSnapshot cluster, Func<NodeId, CandidateState> stateOf)
     {
         NodeId? hub = null;
         foreach (var member in cluster.Topology.Members)
         {
             var isBefore = hub is not { } first || RankAsHub(cluster, member.Id).CompareTo(RankAsHub(cluster, first)) < 0;
-            hub = isBefore && standingOf(member.Id) == Standing.Up ? member.Id : hub;
+            hub = isBefore && stateOf(member.Id) == CandidateState.Up ? member.Id : hub;
         }
 
         return hub;
@@ -80,23 +76,18 @@ internal static class Leadership
 
     /// <summary>Returns the leader of a slot while all members are up.</summary>
     public static NodeId UsualLeader(ClusterSnapshot cluster, Slot slot) =>
-        Choose(cluster, slot, OperationKind.Atomic, static _ => Standing.Up).Node!.Value;
+        Choose(cluster, slot, OperationKind.Atomic, static _ => CandidateState.Up).Node!.Value;
 
     /// <summary>Returns what is known of the members once one of them has refused.</summary>
-    public static Func<NodeId, Standing> With(this Func<NodeId, Standing> standingOf, NodeId node, Standing standing) =>
-        other => other == node ? standing : standingOf(other);
-
-    // A disk may take writes again at any moment, and then two owners run operations for a short while. Conditional writes promise
-    // that this never happens.
-    private static bool MayStillLead(Standing standing, OperationKind kind) =>
-        standing is Standing.Silent or Standing.Declining || (kind == OperationKind.Conditional && standing != Standing.Down);
+    public static Func<NodeId, CandidateState> With(this Func<NodeId, CandidateState> stateOf, NodeId node, CandidateState state) =>
+        other => other == node ? state : stateOf(other);
 
     // The future owners of a moving slot come before the other members.
-    private static NodeId? StandInOf(ClusterSnapshot cluster, Slot slot, Func<NodeId, Standing> standingOf)
+    private static NodeId? StandInOf(ClusterSnapshot cluster, Slot slot, Func<NodeId, CandidateState> stateOf)
     {
         foreach (var owner in cluster.Ring.AllOwners(slot)[cluster.Ring.Owners(slot).Length..])
         {
-            if (cluster.IsMember(owner) && standingOf(owner) == Standing.Up)
+            if (cluster.IsMember(owner) && stateOf(owner) == CandidateState.Up)
             {
                 return owner;
             }
@@ -104,7 +95,7 @@ internal static class Leadership
 
         foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
         {
-            if (standingOf(member) == Standing.Up)
+            if (stateOf(member) == CandidateState.Up)
             {
                 return member;
             }
@@ -112,41 +103,6 @@ internal static class Leadership
 
         return null;
     }
-}
-
-/// <summary>The kinds of operations that a leader runs.</summary>
-internal enum OperationKind : byte
-{
-    /// <summary>A read, or a write that merges with concurrent ones, such as <c>HSET</c>.</summary>
-    Merging,
-
-    /// <summary>A Redis command whose write depends on what it reads, such as <c>INCR</c> or a pop.</summary>
-    Atomic,
-
-    /// <summary>A conditional write or an update over HTTP or <see cref="IToystore"/>.</summary>
-    Conditional,
-}
-
-/// <summary>The states of a member, as far as they decide who leads.</summary>
-internal enum Standing : byte
-{
-    /// <summary>Nothing is known against it.</summary>
-    Up,
-
-    /// <summary>The member has not answered lately.</summary>
-    Silent,
-
-    /// <summary>The member has not taken the operation, but may take those of other nodes.</summary>
-    Declining,
-
-    /// <summary>The member refuses connections, was declared dead, or has stopped running operations.</summary>
-    Down,
-
-    /// <summary>Its disk takes no writes.</summary>
-    Unwritable,
-
-    /// <summary>Its disk takes only removals.</summary>
-    Full,
 }
 
 /// <summary>The node that runs an operation, and the reason.</summary>
@@ -171,5 +127,5 @@ internal readonly record struct LeaderChoice
     public NodeId? PassedOver { get; init; }
 
     /// <summary>The state of that owner.</summary>
-    public Standing Why { get; init; }
+    public CandidateState Why { get; init; }
 }

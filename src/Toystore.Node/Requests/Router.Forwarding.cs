@@ -233,8 +233,8 @@ internal sealed partial class Router
         Deadline deadline
     )
     {
-        var standingOf = snapshot.HasBallots ? parts.Leaders.StandingOf : (Func<NodeId, Standing>)(static _ => Standing.Up);
-        var search = new LeaderSearch(parts.Leaders, standingOf, snapshot, slot, OperationKind.Conditional);
+        var stateOf = snapshot.HasBallots ? parts.Leaders.StateOf : (Func<NodeId, CandidateState>)(static _ => CandidateState.Up);
+        var search = new LeaderSearch(parts.Leaders, stateOf, snapshot, slot, OperationKind.Conditional);
         WriteOutcome? refused = null;
         while (search.Choice is { Node: { } leader } choice && (refused is null || !deadline.HasPassed(parts.Time)))
         {
@@ -272,7 +272,7 @@ internal sealed partial class Router
             }
 
             refused = outcome;
-            search.Refused(isDown ? Standing.Down : Standing.Unwritable, wasReached);
+            search.Refused(isDown ? CandidateState.Down : CandidateState.Unwritable, wasReached);
         }
 
         return refused ?? Refusals.NoLeader;

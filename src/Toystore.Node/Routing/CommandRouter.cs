@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Commands.Scripts;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -102,7 +103,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         if (!HasHub)
         {
             var choice = Leadership.Choose(parts.Cluster.Now, slot, OperationKind.Atomic, node =>
-                parts.Leaders.CanReach(node) ? Standing.Up : Standing.Down
+                parts.Leaders.CanReach(node) ? CandidateState.Up : CandidateState.Down
             );
             return choice.Node is { } usual ? new SlotLeader(usual, IsHub: false) : null;
         }

@@ -33,7 +33,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private readonly Dictionary<int, SlotQueue> _busy = []; // by the index of the slot
     private readonly Stack<SlotQueue> _spares = [];
 
-    private readonly Func<NodeId, Standing> _standingOf = parts.Leaders.StandingOf;
+    private readonly Func<NodeId, CandidateState> _stateOf = parts.Leaders.StateOf;
 
     /// <summary>Runs a job after those that its client has given before for its slot. Without a slot, the hub runs it.</summary>
     public ValueTask<Reply> RunAsync(Slot? slot, Job job)
@@ -70,9 +70,9 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     {
         var cluster = parts.Cluster.Now;
         var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
-            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : _standingOf(node)
+            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : _stateOf(node)
         );
-        return choice.Node is { } leader && _standingOf(leader) == Standing.Silent;
+        return choice.Node is { } leader && _stateOf(leader) == CandidateState.Silent;
     }
 
     private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
@@ -84,9 +84,9 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private static Attempt Unwritable(StoreWrite reason, string? detail) =>
         reason switch
         {
-            StoreWrite.Full => new Attempt(Standing.Full, ErrorCause.DiskFull, detail),
-            StoreWrite.Overloaded => new Attempt(Standing.Unwritable, ErrorCause.Busy, detail),
-            _ => new Attempt(Standing.Unwritable, ErrorCause.ReadOnly, detail),
+            StoreWrite.Full => new Attempt(CandidateState.Full, ErrorCause.DiskFull, detail),
+            StoreWrite.Overloaded => new Attempt(CandidateState.Unwritable, ErrorCause.Busy, detail),
+            _ => new Attempt(CandidateState.Unwritable, ErrorCause.ReadOnly, detail),
         };
 
     // A job is a read and then a write.
@@ -152,7 +152,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot? only, Job[] jobs, Deadline deadline, bool isPoll, Receipt? asked = null)
     {
         var (cluster, slot, refusal) = (parts.Cluster.Now, only ?? default, NoOwner);
-        var search = new LeaderSearch(parts.Leaders, _standingOf, cluster, only, KindOf(jobs[0]));
+        var search = new LeaderSearch(parts.Leaders, _stateOf, cluster, only, KindOf(jobs[0]));
         while (search.Choice is { Node: { } node } choice)
         {
             var batch = BatchOf(jobs, choice, asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(only, jobs, choice) : null));
@@ -173,7 +173,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             else
             {
                 refusal = choice.Role != LeaderRole.Owner || cluster.Ring.Owners(slot).Contains(node) ? attempt.Refusal! : refusal;
-                search.Refused(attempt.Standing, attempt.WasReached);
+                search.Refused(attempt.CandidateState, attempt.WasReached);
             }
 
             if (deadline.HasPassed(parts.Time))
@@ -222,19 +222,19 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             case PeerReply.StaleEpoch(var theirs):
                 return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await parts.LearnAsync(newer, deadline) is not null
                     ? new Attempt(new JobResult([]))
-                    : new Attempt(Standing.Declining, ErrorCause.Transient, $"{node} is at topology {theirs}; nothing was done.");
+                    : new Attempt(CandidateState.Declining, ErrorCause.Transient, $"{node} is at topology {theirs}; nothing was done.");
             case PeerReply.Refused(var reason, var detail):
                 return Unwritable(reason, detail);
             case PeerReply.Overloaded:
-                return new Attempt(Standing.Declining, ErrorCause.Busy, $"{node} is overloaded; nothing was done.");
+                return new Attempt(CandidateState.Declining, ErrorCause.Busy, $"{node} is overloaded; nothing was done.");
             case PeerReply.Unreachable(var detail):
-                var standing = parts.Peers.Health(node).State == PeerState.Refusing ? Standing.Down : Standing.Declining;
-                return new Attempt(standing, ErrorCause.Unavailable, $"{node}: {detail}") { WasReached = false };
+                var state = parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
+                return new Attempt(state, ErrorCause.Unavailable, $"{node}: {detail}") { WasReached = false };
             default:
                 var problem = $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
                 return batch.IsWrite
                     ? new Attempt(new JobResult(await RepliesOfLostAsync(batch, problem)))
-                    : new Attempt(Standing.Declining, ErrorCause.Unavailable, problem);
+                    : new Attempt(CandidateState.Declining, ErrorCause.Unavailable, problem);
         }
     }
 
@@ -253,10 +253,10 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     // The answer of one node. Without a result nothing was done, and the next node may be asked.
     private readonly record struct Attempt(JobResult? Result)
     {
-        public Attempt(Standing standing, ErrorCause cause, string? detail)
-            : this(Result: null) => (Standing, Refusal) = (standing, Errors.Of(cause, detail ?? ""));
+        public Attempt(CandidateState state, ErrorCause cause, string? detail)
+            : this(Result: null) => (CandidateState, Refusal) = (state, Errors.Of(cause, detail ?? ""));
 
-        public Standing Standing { get; }
+        public CandidateState CandidateState { get; }
 
         public Reply? Refusal { get; }
 

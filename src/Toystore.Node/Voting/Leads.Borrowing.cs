@@ -77,11 +77,11 @@ internal sealed partial class Leads
         }
 
         // A lender that refuses is passed over in all its slots.
-        var standingOf = parts.Coordination.Leaders.StandingOf;
+        var stateOf = parts.Coordination.Leaders.StateOf;
         while (above.Keys.Where(slot => claims[slot] == default).ToList() is { Count: > 0 } open)
         {
             var lenders = open.GroupBy(slot =>
-                    deadline.HasPassed(parts.Time) ? null : Leadership.Choose(cluster, slot, OperationKind.Atomic, standingOf).Node
+                    deadline.HasPassed(parts.Time) ? null : Leadership.Choose(cluster, slot, OperationKind.Atomic, stateOf).Node
                 )
                 .ToList();
             var answers = await Task.WhenAll(
@@ -96,7 +96,7 @@ internal sealed partial class Leads
             );
             foreach (var (lender, loans) in lenders.Zip(answers))
             {
-                standingOf = loans is null ? standingOf.With(lender.Key!.Value, Standing.Declining) : standingOf;
+                stateOf = loans is null ? stateOf.With(lender.Key!.Value, CandidateState.Declining) : stateOf;
                 foreach (var (slot, loan) in lender.Zip(loans ?? []))
                 {
                     claims[slot] = Accept(slot, loan);

@@ -12,6 +12,7 @@ public sealed class LayerTests
         "Runtime",
         "Sockets",
         "Cluster",
+        "Legacy",
         "Peers.Messages",
         "Peers",
         "Publishing",

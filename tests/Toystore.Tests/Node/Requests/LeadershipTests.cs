@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
 using Toystore.Tests.Node.Worlds;
 
@@ -10,14 +11,14 @@ namespace Toystore.Tests.Node.Requests;
 /// </summary>
 public sealed class LeadershipTests
 {
-    private static readonly Dictionary<char, Standing> Standings = new()
+    private static readonly Dictionary<char, CandidateState> States = new()
     {
-        ['u'] = Standing.Up,
-        ['s'] = Standing.Silent,
-        ['n'] = Standing.Declining,
-        ['d'] = Standing.Down,
-        ['r'] = Standing.Unwritable,
-        ['f'] = Standing.Full,
+        ['u'] = CandidateState.Up,
+        ['s'] = CandidateState.Silent,
+        ['n'] = CandidateState.Declining,
+        ['d'] = CandidateState.Down,
+        ['r'] = CandidateState.Unwritable,
+        ['f'] = CandidateState.Full,
     };
 
     [Theory]
@@ -46,7 +47,7 @@ public sealed class LeadershipTests
 
             string Choose(OperationKind kind)
             {
-                var choice = Leadership.Choose(snapshot, slot, kind, node => Standings[states[members.IndexOf(node)]]);
+                var choice = Leadership.Choose(snapshot, slot, kind, node => States[states[members.IndexOf(node)]]);
                 var role =
                     choice.IsLastResort ? " as last resort"
                     : choice.IsFallback ? " as fallback"
