@@ -19,5 +19,8 @@ internal static class LeadershipWithoutBallots
     /// </remarks>
     public static bool MayStillLead(ClusterSnapshot cluster, CandidateState owner, OperationKind kind) =>
         !cluster.HasBallots
-        && (owner is CandidateState.Silent or CandidateState.Declining || (kind == OperationKind.Conditional && owner != CandidateState.Down));
+        && (
+            owner is CandidateState.Silent or CandidateState.Declining
+            || (kind == OperationKind.Conditional && owner != CandidateState.Down)
+        );
 }

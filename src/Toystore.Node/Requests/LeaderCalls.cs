@@ -23,6 +23,9 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     private readonly ConcurrentDictionary<NodeId, Watch> _watches = new();
     private NodeId[]? _hubs; // by slot; the node that was last said to have borrowed it
 
+    /// <summary>The function that gives a search the state of each member.</summary>
+    public Func<NodeId, CandidateState> States => field ??= StateOf;
+
     /// <summary>Returns the hub that was last said to have borrowed a slot; <c>default</c> if there is none.</summary>
     public NodeId HubOf(Slot slot) => _hubs?[slot.Index] ?? default;
 

@@ -1,91 +1,171 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// One request's search for the node that runs it. The caller asks the node of <see cref="Choice"/>, and reports a refusal or a redirect,
-/// until a node has run the request or none is left. The search goes by <see cref="Leadership"/>, and by what nodes say of who leads.
+/// One request's walk to the node that runs it, for Redis jobs and conditional writes alike. The caller asks the node of
+/// <see cref="Choice"/> and passes its reply to <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
 /// </summary>
 internal struct LeaderSearch
 {
     private const int RedirectsMax = 4;
 
-    private readonly LeaderCalls _calls;
+    private static readonly WriteOutcome.NotDone NoOwner = new(
+        NotDoneReason.Unavailable,
+        "No owner of the key can be reached; nothing was done."
+    );
+
+    private readonly CoordinationParts _parts;
     private readonly ClusterSnapshot _cluster;
     private readonly Slot? _slot;
     private readonly OperationKind _kind;
+    private readonly Deadline _deadline;
     private Func<NodeId, CandidateState> _stateOf;
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
     private int _redirects;
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
-    public LeaderSearch(LeaderCalls calls, Func<NodeId, CandidateState> stateOf, ClusterSnapshot cluster, Slot? slot, OperationKind kind)
+    public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
     {
-        (_calls, _stateOf, _cluster, _slot, _kind) = (calls, stateOf, cluster, slot, kind);
+        (_parts, _cluster, _slot, _kind, _deadline) = (parts, cluster, slot, kind, deadline);
+        _stateOf = parts.Leaders.States;
+        var hub = slot is { } only ? parts.Leaders.HubOf(only) : default;
         Choice =
-            slot is { } only && calls.HubOf(only) is var hub && hub != default && calls.CanReach(hub)
+            hub != default && parts.Leaders.CanReach(hub)
                 ? new LeaderChoice { Node = hub, Role = LeaderRole.Hub }
                 : Choose(toHub: slot is null);
     }
 
-    /// <summary>The node to ask next, if any is left.</summary>
+    /// <summary>The node to ask next. It names none if all have refused, or if the time is up.</summary>
     public LeaderChoice Choice { get; private set; }
+
+    /// <summary>The outcome of the request if no node takes it.</summary>
+    public WriteOutcome.NotDone Refusal { get; private set; } = NoOwner;
 
     /// <summary>True if another node could take over from the chosen one, so that it is not waited for once it is silent.</summary>
     public readonly bool MayGiveUp =>
         _cluster.HasBallots && (Choice.Role != LeaderRole.Owner || _cluster.Ring.Owners(_slot!.Value).Length > 2);
 
-    /// <summary>Goes on after the chosen node has refused the request. <paramref name="wasReached"/>: false if it never got it.</summary>
-    public void Refused(CandidateState state, bool wasReached)
+    /// <summary>Returns a node's refusal to lead as the outcome of a write.</summary>
+    public static WriteOutcome.NotDone OutcomeOf(PeerReply.Refused refused) =>
+        refused switch
+        {
+            (StoreWrite.Full, var detail) => new(NotDoneReason.DiskFull, detail),
+            (StoreWrite.Overloaded, var detail) => new(NotDoneReason.Overloaded, detail),
+            (_, var detail) => new(NotDoneReason.ReadOnly, detail),
+        };
+
+    /// <summary>Takes the reply of the chosen node. Returns true, and chooses again, if that node has certainly done nothing.</summary>
+    public bool GoesOnAfter(PeerReply reply)
     {
-        var asked = Choice;
-        _stateOf = _stateOf.With(asked.Node!.Value, state);
+        var node = Choice.Node!.Value;
+        switch (reply)
+        {
+            case PeerReply.Redirected(var to):
+                Follow(to);
+                return true;
+            case PeerReply.Refused refused:
+                return TrySkip(OutcomeOf(refused));
+            case PeerReply.Written(WriteOutcome.NotDone refusal):
+                return TrySkip(refusal);
+            case PeerReply.StaleEpoch(var theirs):
+                Skip(CandidateState.Declining, Refusals.Transient($"{node} is at topology {theirs}; nothing was done."));
+                return true;
+            case PeerReply.Overloaded:
+                Skip(CandidateState.Declining, new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
+                return true;
+            case PeerReply.Unreachable(var detail):
+                var state = _parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
+                Skip(state, new(NotDoneReason.Unavailable, $"{node}: {detail}"), wasReached: false);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Chooses again after the chosen node has not answered. Only for a request that changes nothing.</summary>
+    public void SkipUnanswered(string problem) => Skip(CandidateState.Declining, new(NotDoneReason.Unavailable, problem));
+
+    // Returns false if the refusal is about the request, so that every node would give it.
+    private bool TrySkip(WriteOutcome.NotDone refusal)
+    {
+        if (refusal.Reason is not (NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded))
+        {
+            return false;
+        }
+
+        var state =
+            refusal == Handover.Stopping ? CandidateState.Down
+            : refusal.Reason == NotDoneReason.DiskFull ? CandidateState.Full
+            : CandidateState.Unwritable;
+        Skip(state, refusal);
+        return true;
+    }
+
+    private void Skip(CandidateState state, WriteOutcome.NotDone refusal, bool wasReached = true)
+    {
+        var (asked, node) = (Choice, Choice.Node!.Value);
+        var isStandIn = asked.Role == LeaderRole.Owner && !_cluster.Ring.Owners(_slot!.Value).Contains(node);
+        if (!isStandIn)
+        {
+            Refusal = refusal;
+        }
+
+        _stateOf = _stateOf.With(node, state);
         Choice =
-            asked.IsLastResort ? default
+            asked.IsLastResort || _deadline.HasPassed(_parts.Time) ? default
             : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
             : Choose(toHub: asked.Role == LeaderRole.Borrower && (_slot is null || _kind != OperationKind.Merging));
         _relay = default;
     }
 
-    /// <summary>Goes on after the chosen node has named another.</summary>
-    public void Redirected(Redirect to)
+    private void Follow(Redirect to)
     {
         if (_slot is { } slot)
         {
-            _calls.NoteHub(slot, to.Role == LeaderRole.Hub ? to.Leader : default);
+            _parts.Leaders.NoteHub(slot, to.Role == LeaderRole.Hub ? to.Leader : default);
         }
 
+        Refusal = Refusals.NoLeader;
         _relay = to.Via == _cluster.Self || _cluster.Ring.Member(to.Via) is null ? default : to.Via;
-        if (++_redirects > RedirectsMax)
-        {
-            Choice = _kind == OperationKind.Merging && _slot is not null && _redirects == RedirectsMax + 1 ? Choose(toHub: false) : default;
-        }
-        else if (_cluster.Ring.Member(to.Leader) is null)
-        {
-            Choice = Choose(toHub: to.Role == LeaderRole.Borrower || _slot is null);
-        }
-        else
-        {
-            var (role, via) = (_slot is null ? LeaderRole.Borrower : to.Role, _calls.CanReach(to.Leader) ? default : _relay);
-            Choice = new LeaderChoice
-            {
-                Node = to.Leader,
-                Role = role,
-                Via = via,
-            };
-        }
+        _redirects++;
+        Choice = _deadline.HasPassed(_parts.Time) ? default : ChoiceOf(to);
     }
 
-    // Operations that merge end at a fallback if the nodes keep naming each other.
-    private readonly LeaderChoice Choose(bool toHub) =>
-        toHub ? new LeaderChoice { Node = Leadership.HubOf(_cluster, _stateOf), Role = LeaderRole.Borrower }
-        : Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf) is var choice && _redirects > RedirectsMax
-            ? choice with
-            {
-                IsFallback = true,
-            }
-        : choice;
+    private readonly LeaderChoice ChoiceOf(Redirect to)
+    {
+        if (_redirects > RedirectsMax)
+        {
+            return _kind == OperationKind.Merging && _slot is not null && _redirects == RedirectsMax + 1 ? Choose(toHub: false) : default;
+        }
+
+        if (_cluster.Ring.Member(to.Leader) is null)
+        {
+            return Choose(toHub: to.Role == LeaderRole.Borrower || _slot is null);
+        }
+
+        return new LeaderChoice
+        {
+            Node = to.Leader,
+            Role = _slot is null ? LeaderRole.Borrower : to.Role,
+            Via = _parts.Leaders.CanReach(to.Leader) ? default : _relay,
+        };
+    }
+
+    private readonly LeaderChoice Choose(bool toHub)
+    {
+        if (toHub)
+        {
+            return new LeaderChoice { Node = Leadership.HubOf(_cluster, _stateOf), Role = LeaderRole.Borrower };
+        }
+
+        // Operations that merge end at a fallback if the nodes keep naming each other.
+        var choice = Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf);
+        return _redirects > RedirectsMax ? choice with { IsFallback = true } : choice;
+    }
 }

@@ -157,12 +157,10 @@ internal sealed partial class Router
                 ? readable
                 : parts.Choice.Pick(snapshot.Ring.AllOwners(slot), asked);
             asked.Add(owner);
-            var (outcome, _, wasReached) = await AskToWriteAsync(
+            var (outcome, wasReached) = await AskToWriteAsync(
                 snapshot,
-                new LeaderChoice { Node = snapshot.Ring.AllOwners(slot)[owner] },
-                key,
-                value,
-                options,
+                snapshot.Ring.AllOwners(slot)[owner],
+                new(key, value, options),
                 deadline
             );
             if (outcome is null || (!IsUnwritable(outcome) && outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
@@ -209,7 +207,7 @@ internal sealed partial class Router
             }
             else
             {
-                (outcome, _, _) = await AskToWriteAsync(snapshot, new LeaderChoice { Node = standIn }, key, value, options, deadline);
+                (outcome, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
             }
 
             if (outcome is null || (!IsUnwritable(outcome) && outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
@@ -233,78 +231,87 @@ internal sealed partial class Router
         Deadline deadline
     )
     {
-        var stateOf = snapshot.HasBallots ? parts.Leaders.StateOf : (Func<NodeId, CandidateState>)(static _ => CandidateState.Up);
-        var search = new LeaderSearch(parts.Leaders, stateOf, snapshot, slot, OperationKind.Conditional);
-        WriteOutcome? refused = null;
-        while (search.Choice is { Node: { } leader } choice && (refused is null || !deadline.HasPassed(parts.Time)))
+        var search = new LeaderSearch(parts, snapshot, slot, OperationKind.Conditional, deadline);
+        while (search.Choice is { Node: { } leader } choice)
         {
-            var (outcome, redirect, wasReached) = (default(WriteOutcome), default(Redirect), true);
+            PeerReply reply;
             if (leader != snapshot.Self)
             {
-                (outcome, redirect, wasReached) = await AskToWriteAsync(snapshot, choice, key, value, options, deadline, search.MayGiveUp);
+                if (deadline.HasPassed(parts.Time))
+                {
+                    return Refusals.LateRequest;
+                }
+
+                reply = await SendWriteAsync(snapshot, choice, new(key, value, options), deadline, search.MayGiveUp);
             }
-            else if (snapshot.HasBallots && !choice.IsLastResort && choice.Role == LeaderRole.Owner && !coordinator.CanStore(value))
+            else if (choice.Role == LeaderRole.Owner && !coordinator.CanStore(value))
             {
-                outcome = coordinator.Unwritable();
+                reply = new PeerReply.Written(coordinator.Unwritable());
             }
             else
             {
-                (outcome, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
+                var (outcome, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
                 if (redirect is null)
                 {
                     return outcome;
                 }
+
+                reply = new PeerReply.Redirected(redirect);
             }
 
-            if (redirect is not null)
+            if (await FollowAsync(snapshot, leader, reply, deadline) is not null)
             {
-                refused ??= Refusals.NoLeader;
-                search.Redirected(redirect);
-                continue;
+                return null;
             }
 
-            var isDown =
-                outcome == Handover.Stopping
-                || (!wasReached && (snapshot.HasBallots || parts.Peers.Health(leader).State == PeerState.Refusing));
-            if (!isDown && !IsUnwritable(outcome))
+            if (!search.GoesOnAfter(reply))
             {
-                return outcome;
+                return OutcomeOf(reply, leader, options.W ?? snapshot.Ring.QuorumsOf(slot).Writes);
             }
-
-            refused = outcome;
-            search.Refused(isDown ? CandidateState.Down : CandidateState.Unwritable, wasReached);
         }
 
-        return refused ?? Refusals.NoLeader;
+        return search.Refusal;
     }
 
     // WasReached: true if the node was sent the request. No outcome: the owners have changed, nothing was stored, and this node has the
     // newer topology.
-    private async ValueTask<(WriteOutcome? Outcome, Redirect? Redirect, bool WasReached)> AskToWriteAsync(
+    private async ValueTask<(WriteOutcome? Outcome, bool WasReached)> AskToWriteAsync(
         ClusterSnapshot snapshot,
-        LeaderChoice choice,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline,
-        bool givesUp = false
+        NodeId node,
+        PeerRequest.CoordinateWrite write,
+        Deadline deadline
     )
     {
-        var node = choice.Node!.Value;
+        var isLate = deadline.HasPassed(parts.Time);
+        var reply = await SendWriteAsync(snapshot, new LeaderChoice { Node = node }, write, deadline, givesUp: false);
+        if (await FollowAsync(snapshot, node, reply, deadline) is not null)
+        {
+            return (null, true);
+        }
+
+        var w = write.Options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(write.Key)).Writes;
+        return (OutcomeOf(reply, node, w, isLate), reply is not PeerReply.Unreachable);
+    }
+
+    private ValueTask<PeerReply> SendWriteAsync(
+        ClusterSnapshot snapshot,
+        LeaderChoice to,
+        PeerRequest.CoordinateWrite write,
+        Deadline deadline,
+        bool givesUp
+    )
+    {
+        var (key, value, options) = write;
         var level =
             options.DependsOnValue && snapshot.HasBallots ? ClusterLevel.OfBallots
             : options.Policy == ConflictPolicy.Replace ? ClusterLevel.OfReplacing
             : (value ?? (options.Update as Update.Swap)?.By)?.ContentEncoding is not null ? ClusterLevel.OfContentEncodings
             : ClusterLevel.First;
-        var isLate = deadline.HasPassed(parts.Time);
-        var request = new PeerRequest.CoordinateWrite(key, value, options);
-        var reply = await parts.Leaders.CallAsync(choice, snapshot.EpochOf(Slot.Of(key), level), request, deadline, givesUp);
-        if (reply is PeerReply.Redirected || await FollowAsync(snapshot, node, reply, deadline) is not null)
-        {
-            return (null, (reply as PeerReply.Redirected)?.To, true);
-        }
+        return parts.Leaders.CallAsync(to, snapshot.EpochOf(Slot.Of(key), level), write, deadline, givesUp);
+    }
 
-        WriteOutcome outcome = reply switch
+    private static WriteOutcome OutcomeOf(PeerReply reply, NodeId node, int w, bool isLate = false) =>
+        reply switch
         {
             PeerReply.Written written => written.Outcome,
             PeerReply.Unreachable or PeerReply.StaleEpoch => new WriteOutcome.NotDone(
@@ -315,15 +322,9 @@ internal sealed partial class Router
                 IsTransient = isLate || reply is PeerReply.StaleEpoch,
             },
             PeerReply.Overloaded => new WriteOutcome.NotDone(NotDoneReason.Overloaded, $"{node} is overloaded."),
-            PeerReply.Lost or PeerReply.Failed => new WriteOutcome.Unknown(
-                options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(key)).Writes,
-                0,
-                $"{node} was asked to coordinate it: {Describe(reply)}"
-            ),
+            PeerReply.Lost or PeerReply.Failed => new WriteOutcome.Unknown(w, 0, $"{node} was asked to coordinate it: {Describe(reply)}"),
             _ => throw new InvalidOperationException($"a coordinated write is not answered by {reply.GetType().Name}"),
         };
-        return (outcome, null, reply is not PeerReply.Unreachable);
-    }
 
     /// <summary>
     /// Returns the outcome of a plain write that an owner was asked to coordinate together with others. Null if nothing was done.

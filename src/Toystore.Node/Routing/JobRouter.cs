@@ -11,7 +11,6 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Sockets;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
@@ -25,15 +24,9 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private const int SparesMax = 1024;
     private const int OfHub = -1;
 
-    private static readonly Reply NoOwner = Errors.Of(ErrorCause.Unavailable, "No owner of the key can be reached; nothing was done.");
-
-    private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
-
     private readonly Lock _lock = new(); // guards both fields below, and the jobs that have arrived in each queue
     private readonly Dictionary<int, SlotQueue> _busy = []; // by the index of the slot
     private readonly Stack<SlotQueue> _spares = [];
-
-    private readonly Func<NodeId, CandidateState> _stateOf = parts.Leaders.StateOf;
 
     /// <summary>Runs a job after those that its client has given before for its slot. Without a slot, the hub runs it.</summary>
     public ValueTask<Reply> RunAsync(Slot? slot, Job job)
@@ -70,24 +63,15 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     {
         var cluster = parts.Cluster.Now;
         var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
-            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : _stateOf(node)
+            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : parts.Leaders.StateOf(node)
         );
-        return choice.Node is { } leader && _stateOf(leader) == CandidateState.Silent;
+        return choice.Node is { } leader && parts.Leaders.StateOf(leader) == CandidateState.Silent;
     }
 
     private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
 
     // Returns the first jobs, as far as they are of one kind.
     private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
-
-    // A node whose store takes no writes decides nothing, so the next owner may.
-    private static Attempt Unwritable(StoreWrite reason, string? detail) =>
-        reason switch
-        {
-            StoreWrite.Full => new Attempt(CandidateState.Full, ErrorCause.DiskFull, detail),
-            StoreWrite.Overloaded => new Attempt(CandidateState.Unwritable, ErrorCause.Busy, detail),
-            _ => new Attempt(CandidateState.Unwritable, ErrorCause.ReadOnly, detail),
-        };
 
     // A job is a read and then a write.
     private SlotQueue.PendingJob Pending(Job job) =>
@@ -151,39 +135,31 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot? only, Job[] jobs, Deadline deadline, bool isPoll, Receipt? asked = null)
     {
-        var (cluster, slot, refusal) = (parts.Cluster.Now, only ?? default, NoOwner);
-        var search = new LeaderSearch(parts.Leaders, _stateOf, cluster, only, KindOf(jobs[0]));
+        var (cluster, slot) = (parts.Cluster.Now, only ?? default);
+        var search = new LeaderSearch(parts, cluster, only, KindOf(jobs[0]), deadline);
         while (search.Choice is { Node: { } node } choice)
         {
             var batch = BatchOf(jobs, choice, asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(only, jobs, choice) : null));
             var attempt =
                 node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !isPoll)
-                : leader.Takes(slot, batch) ? new Attempt(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline))
-                : Unwritable(parts.Store.Writable, parts.Store.State.Problem);
-            if (attempt.Result is { Redirect: null } result)
+                : !leader.Takes(slot, batch) ? Attempt.NotRun(new PeerReply.Refused(parts.Store.Writable, parts.Store.State.Problem ?? ""))
+                : Attempt.Of(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
+            if (attempt.Instead is not { } reply)
             {
-                return result.Replies;
+                return attempt.Replies;
             }
 
-            if (attempt.Result?.Redirect is { } redirect)
+            if (!search.GoesOnAfter(reply))
             {
-                refusal = NoLeader;
-                search.Redirected(redirect);
-            }
-            else
-            {
-                refusal = choice.Role != LeaderRole.Owner || cluster.Ring.Owners(slot).Contains(node) ? attempt.Refusal! : refusal;
-                search.Refused(attempt.CandidateState, attempt.WasReached);
-            }
-
-            if (deadline.HasPassed(parts.Time))
-            {
-                break;
+                search.SkipUnanswered(ProblemOf(node, reply));
             }
         }
 
-        return Array.ConvertAll(FirstOfOneKind(jobs), _ => refusal);
+        return [.. Enumerable.Repeat(Errors.Of(search.Refusal), FirstOfOneKind(jobs).Length)];
     }
+
+    private static string ProblemOf(NodeId node, PeerReply reply) =>
+        $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
 
     // Other nodes are told for a whole batch whether it accepts stale answers, so one job that refuses them decides for all.
     private JobBatch BatchOf(Job[] jobs, LeaderChoice choice, Receipt? receipt) =>
@@ -216,25 +192,13 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
                 when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
                 return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
                     ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
-                    : new Attempt(new JobResult(replies));
-            case PeerReply.Redirected(var redirect):
-                return new Attempt(new JobResult([], redirect));
-            case PeerReply.StaleEpoch(var theirs):
-                return Newer.Of(cluster, node, theirs) is { IsThere: true } newer && await parts.LearnAsync(newer, deadline) is not null
-                    ? new Attempt(new JobResult([]))
-                    : new Attempt(CandidateState.Declining, ErrorCause.Transient, $"{node} is at topology {theirs}; nothing was done.");
-            case PeerReply.Refused(var reason, var detail):
-                return Unwritable(reason, detail);
-            case PeerReply.Overloaded:
-                return new Attempt(CandidateState.Declining, ErrorCause.Busy, $"{node} is overloaded; nothing was done.");
-            case PeerReply.Unreachable(var detail):
-                var state = parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
-                return new Attempt(state, ErrorCause.Unavailable, $"{node}: {detail}") { WasReached = false };
+                    : Attempt.Answered(replies);
+            case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
+                return await parts.LearnAsync(newer, deadline) is null ? Attempt.NotRun(reply) : Attempt.Answered([]);
+            case PeerReply.Redirected or PeerReply.StaleEpoch or PeerReply.Refused or PeerReply.Overloaded or PeerReply.Unreachable:
+                return Attempt.NotRun(reply);
             default:
-                var problem = $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
-                return batch.IsWrite
-                    ? new Attempt(new JobResult(await RepliesOfLostAsync(batch, problem)))
-                    : new Attempt(CandidateState.Declining, ErrorCause.Unavailable, problem);
+                return batch.IsWrite ? Attempt.Answered(await RepliesOfLostAsync(batch, ProblemOf(node, reply))) : Attempt.NotRun(reply);
         }
     }
 
@@ -250,16 +214,14 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             : batch;
     }
 
-    // The answer of one node. Without a result nothing was done, and the next node may be asked.
-    private readonly record struct Attempt(JobResult? Result)
+    // The answer of one node: the replies of the first jobs, or the reply that came instead, in which case nothing was changed.
+    private readonly record struct Attempt(IReadOnlyList<Reply> Replies, PeerReply? Instead)
     {
-        public Attempt(CandidateState state, ErrorCause cause, string? detail)
-            : this(Result: null) => (CandidateState, Refusal) = (state, Errors.Of(cause, detail ?? ""));
+        public static Attempt Answered(IReadOnlyList<Reply> replies) => new(replies, null);
 
-        public CandidateState CandidateState { get; }
+        public static Attempt NotRun(PeerReply reply) => new([], reply);
 
-        public Reply? Refusal { get; }
-
-        public bool WasReached { get; init; } = true;
+        public static Attempt Of(JobResult result) =>
+            result.Redirect is { } to ? NotRun(new PeerReply.Redirected(to)) : Answered(result.Replies);
     }
 }
