@@ -168,6 +168,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             _jobs.VoteUpkeep,
             _jobs.VoteRefill,
             _jobs.Leader.Upkeep,
+            _requests.Detours,
             _healing.Mender,
             _healing.Scrubber,
             _healing.Exchanges,

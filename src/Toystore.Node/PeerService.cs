@@ -46,6 +46,7 @@ internal sealed partial class PeerService(
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
     {
         var snapshot = basis.Cluster.Now;
+        requests.Coordination.Leaders.NoteRequestFrom(call.From);
         if (call.Request is PeerRequest.HowAreYou)
         {
             return new ValueTask<PeerReply>(new PeerReply.Status(operators.Status()));
@@ -514,8 +515,12 @@ internal sealed partial class PeerService(
     )
     {
         var (key, value, options) = write;
+        var refused =
+            options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
+            : requests.Coordinator.CanStore(value) ? null
+            : requests.Coordinator.Unwritable();
         var (outcome, redirect) =
-            role == LeaderRole.Owner && !requests.Coordinator.CanStore(value) ? (requests.Coordinator.Unwritable(), null)
+            refused is not null ? (refused, null)
             : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
             : (await requests.Coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline), null);
         return redirect is not null ? new PeerReply.Redirected(redirect)

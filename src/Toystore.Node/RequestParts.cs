@@ -1,6 +1,7 @@
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
 
 namespace Toystore.Node;
 
@@ -15,6 +16,7 @@ internal sealed class RequestParts
         var metrics = seams.Meter is null
             ? null
             : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);
+        var leaders = new LeaderCalls(basis.Cluster, peers, seams.Time);
         Coordination = new CoordinationParts(
             basis.Cluster,
             peers,
@@ -23,13 +25,15 @@ internal sealed class RequestParts
             new MissedShares(basis.Cluster, peers, hints, basis.Limits, seams.PromptHintsMax, seams.Time),
             basis.Wheel,
             new Hedging(seams.Time),
-            new PeerChoice(peers, new Laggards(hints, seams.Time), basis.Random),
+            new PeerChoice(peers, leaders, new Laggards(hints, seams.Time), basis.Random),
             seams.Store,
             basis.Counters,
             basis.Limits,
             seams.Time
         )
         {
+            Leaders = leaders,
+            Fitness = new LeaderFitness(seams.Store, leaders, seams.Time),
             Foreground = basis.Foreground,
             Observer = new RequestObserver(basis.Self, basis.Counters, basis.Foreground, metrics, seams.Time),
             Random = basis.Random,
@@ -37,6 +41,7 @@ internal sealed class RequestParts
             BatchesSingleWrites = seams.BatchesSingleWrites,
             IsInDoubt = isInDoubt,
         };
+        Detours = new DetourSurvey(Coordination, seams.Log);
         Coordinator = new Coordinator(Coordination);
         Local = new LocalKeys(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination, copies.Known);
@@ -49,6 +54,8 @@ internal sealed class RequestParts
 
     /// <summary>This node's part of a listing.</summary>
     public LocalKeys Local { get; }
+
+    public DetourSurvey Detours { get; }
 
     public KeyCounter Counter { get; }
 

@@ -20,4 +20,7 @@ internal enum CandidateState : byte
 
     /// <summary>Its disk takes only removals.</summary>
     Full,
+
+    /// <summary>The member leaves the operation to others, but will try it if none of them can.</summary>
+    Resigned,
 }

@@ -82,6 +82,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 return new PeerHealth(state, latency, _calls.Count, problem)
                 {
                     LastAnswer = _lastAnswer,
+                    LastHeard = Math.Max(connection?.LastHeard ?? 0, _bulk.Connection?.LastHeard ?? 0),
                     Version = connection?.Sender.Version ?? 0,
                 };
             }

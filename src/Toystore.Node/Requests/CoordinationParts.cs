@@ -32,7 +32,10 @@ internal sealed record CoordinationParts(
     public required RequestObserver Observer { get; init; }
 
     /// <summary>The calls to the leaders of slots.</summary>
-    public LeaderCalls Leaders { get; } = new(Cluster, Peers, Time);
+    public required LeaderCalls Leaders { get; init; }
+
+    /// <summary>This node's ability to lead.</summary>
+    public required LeaderFitness Fitness { get; init; }
 
     /// <summary>The writes that other nodes have forwarded to this one.</summary>
     public Handover Handover { get; } = new();

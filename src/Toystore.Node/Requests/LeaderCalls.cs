@@ -1,30 +1,40 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Calls to the leaders of slots. A leader that keeps calls waiting is pinged. If it answers no ping either, it is <em>silent</em>: the
-/// calls end as lost, and the next owner is asked from then on. That takes about a second, where membership takes five or more. Safe to
-/// call from any thread.
+/// Calls to the leaders of slots, and what this node knows of the ways to them. A leader that keeps calls waiting is watched
+/// (<see cref="LeaderWatch"/>). Safe to call from any thread.
 /// </summary>
 internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProvider time)
 {
-    private const int PingsMissedMax = 2; // one may be missed because this process has stood still
-    private static readonly TimeSpan UntilPing = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan RelayedPingTimeout = TimeSpan.FromSeconds(1.5); // a relay answers for a silent node before that
 
-    private readonly ConcurrentDictionary<NodeId, Watch> _watches = new();
+    private readonly ConcurrentDictionary<NodeId, LeaderWatch> _watches = new();
     private NodeId[]? _hubs; // by slot; the node that was last said to have borrowed it
 
-    /// <summary>The function that gives a search the state of each member.</summary>
-    public Func<NodeId, CandidateState> States => field ??= StateOf;
+    /// <summary>The ways around this node's broken links; null unless those cost it the quorum of some slot.</summary>
+    public Detours? Detours
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>The function that gives a search the state of each member. One that a relay reaches is up.</summary>
+    public Func<NodeId, CandidateState> States => field ??= node => RelayTo(node) is null ? StateOf(node) : CandidateState.Up;
+
+    /// <summary>Returns the member through which a node has to be asked; null if none is needed or known.</summary>
+    public NodeId? RelayTo(NodeId node) =>
+        Detours is { } detours && detours.Relays.TryGetValue(node, out var relay) && !CanReach(node) && CanReach(relay) ? relay : null;
+
+    /// <summary>Returns the other members.</summary>
+    public List<NodeId> Others() =>
+        [.. cluster.Now.Topology.Members.ToArray().Select(static member => member.Id).Where(id => id != cluster.Now.Self)];
 
     /// <summary>Returns the hub that was last said to have borrowed a slot; <c>default</c> if there is none.</summary>
     public NodeId HubOf(Slot slot) => _hubs?[slot.Index] ?? default;
@@ -42,20 +52,21 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// Returns what is known of a member. One that refuses connections counts as up: it may be back, and otherwise its refusal comes at
     /// once, and says why.
     /// </summary>
-    public CandidateState StateOf(NodeId node)
+    public CandidateState StateOf(NodeId node) =>
+        node != cluster.Now.Self && (IsSilent(node) || peers.Health(node).State == PeerState.Suspect)
+            ? CandidateState.Silent
+            : CandidateState.Up;
+
+    /// <summary>True if a node was found silent as a leader. It is then pinged, until it answers again.</summary>
+    public bool IsSilent(NodeId node)
     {
-        if (node == cluster.Now.Self)
+        if (!_watches.TryGetValue(node, out var watch) || !watch.IsSilent)
         {
-            return CandidateState.Up;
+            return false;
         }
 
-        if (_watches.TryGetValue(node, out var watch) && watch.IsSilent)
-        {
-            Follow(node, watch); // until it answers again
-            return CandidateState.Silent;
-        }
-
-        return peers.Health(node).State == PeerState.Suspect ? CandidateState.Silent : CandidateState.Up;
+        watch.Ping();
+        return true;
     }
 
     /// <summary>True if a member is likely to answer.</summary>
@@ -80,12 +91,41 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     }
 
     /// <summary>Notes that a node has not answered a question that takes no time.</summary>
-    public void NoteSilent(NodeId node) => WatchOf(node).IsSilent = true;
+    public void NoteSilent(NodeId node) => WatchOf(node).NoteSilent();
+
+    /// <summary>Notes that a request has arrived from a node, which proves that it is alive.</summary>
+    public void NoteRequestFrom(NodeId node)
+    {
+        if (_watches.TryGetValue(node, out var watch))
+        {
+            watch.NoteRequest();
+        }
+    }
+
+    /// <summary>Pings a node in the background.</summary>
+    public void Ping(NodeId node) => WatchOf(node).Ping();
+
+    /// <summary>Returns true if a node answers through a relay.</summary>
+    public async Task<bool> PingThroughAsync(NodeId relay, NodeId node)
+    {
+        // Only requests for leaders are relayed, so this asks the node to yield no slots.
+        var ping = new PeerRequest.Votes(VoteKind.Yield, cluster.Now.Self, []);
+        var way = new LeaderChoice { Node = node, Via = relay };
+        return await CallAsync(way, cluster.Now.Epoch, ping, Deadline.After(RelayedPingTimeout, time), givesUp: false) is PeerReply.Votes;
+    }
 
     /// <summary>
-    /// Sends a request to the node of a choice. <paramref name="givesUp"/>: true to end the call as soon as that node is silent.
+    /// Sends a request to the node of a choice. <paramref name="givesUp"/>: true to end the call if that node stops answering.
+    /// <paramref name="canBeRepeated"/>: false if that would leave the outcome of a write unknown.
     /// </summary>
-    public ValueTask<PeerReply> CallAsync(in LeaderChoice choice, Epoch epoch, PeerRequest request, Deadline deadline, bool givesUp)
+    public ValueTask<PeerReply> CallAsync(
+        in LeaderChoice choice,
+        Epoch epoch,
+        PeerRequest request,
+        Deadline deadline,
+        bool givesUp,
+        bool canBeRepeated = true
+    )
     {
         var (leader, first) = (choice.Node!.Value, choice.Via == default ? choice.Node.Value : choice.Via);
         if (choice.Role != LeaderRole.Owner || first != leader)
@@ -97,89 +137,34 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         }
 
         return givesUp
-            ? WatchAsync(first, epoch, request, deadline)
+            ? WatchOf(first).CallAsync(epoch, request, deadline, canBeRepeated)
             : peers.CallAsync(first, epoch, request, deadline, CancellationToken.None);
     }
 
     /// <summary>Passes a request on to a leader that its sender cannot reach.</summary>
-    public async ValueTask<PeerReply> RelayAsync(PeerRequest.ToLeader request, Epoch epoch, Deadline deadline) =>
-        (cluster.Now.Ring.Member(request.Leader) is null ? null : await WatchAsync(request.Leader, epoch, request, deadline)) switch
+    public async ValueTask<PeerReply> RelayAsync(PeerRequest.ToLeader request, Epoch epoch, Deadline deadline)
+    {
+        var reply = CanReach(request.Leader)
+            ? await WatchOf(request.Leader).CallAsync(epoch, request, deadline, canBeRepeated: request.Request is PeerRequest.Votes)
+            : null;
+        return reply switch
         {
             null or PeerReply.Unreachable or PeerReply.StaleEpoch => PeerReply.Overloaded.Instance, // nothing was done
             PeerReply.Lost(var detail) => new PeerReply.Failed(detail),
-            var reply => reply,
+            _ => reply,
         };
-
-    private Watch WatchOf(NodeId node) => _watches.GetOrAdd(node, static _ => new Watch());
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<PeerReply> WatchAsync(NodeId node, Epoch epoch, PeerRequest request, Deadline deadline)
-    {
-        var watch = WatchOf(node);
-        var silence = watch.Silence.Token;
-        Interlocked.Increment(ref watch.Calls);
-        Follow(node, watch);
-        var reply = await peers.CallAsync(node, epoch, request, deadline, silence);
-        Interlocked.Decrement(ref watch.Calls);
-        watch.HasAnswered |= reply is not PeerReply.Lost;
-        return reply is PeerReply.Lost && silence.IsCancellationRequested ? new PeerReply.Lost($"{node} has stopped answering.") : reply;
     }
 
-    private void Follow(NodeId node, Watch watch)
+    private LeaderWatch WatchOf(NodeId node) => _watches.GetOrAdd(node, static (node, calls) => calls.NewWatch(node), this);
+
+    private LeaderWatch NewWatch(NodeId node) => new(node, cluster, peers, time, AlertOthers);
+
+    // Has the other members watch a node too. Its successor then need not wait for it a second time.
+    private void AlertOthers(NodeId quiet)
     {
-        if (Volatile.Read(ref watch.IsFollowed) == 0 && Interlocked.Exchange(ref watch.IsFollowed, 1) == 0)
+        foreach (var member in Others().Where(member => member != quiet && CanReach(member)))
         {
-            _ = FollowAsync(node, watch);
+            _ = PingThroughAsync(member, quiet);
         }
-    }
-
-    private async Unawaited FollowAsync(NodeId node, Watch watch)
-    {
-        do
-        {
-            watch.HasAnswered = false;
-            await (watch.IsSilent ? Task.CompletedTask : Task.Delay(UntilPing, time));
-            if (watch.IsSilent || (!watch.HasAnswered && Volatile.Read(ref watch.Calls) > 0))
-            {
-                watch.IsSilent = await MissesPingsAsync(node, watch);
-                if (watch.IsSilent)
-                {
-                    Interlocked.Exchange(ref watch.Silence, new CancellationTokenSource()).Cancel();
-                }
-            }
-
-            Interlocked.Exchange(ref watch.IsFollowed, 0);
-        } while (Volatile.Read(ref watch.Calls) > 0 && Interlocked.Exchange(ref watch.IsFollowed, 1) == 0);
-    }
-
-    // A node that cannot be reached at all needs no watching: calls to it fail at once.
-    private async Task<bool> MissesPingsAsync(NodeId node, Watch watch)
-    {
-        for (var missed = 0; missed < PingsMissedMax; missed++)
-        {
-            var (now, deadline) = (cluster.Now, Deadline.After(PingTimeout, time));
-            var reply = now.Ring.Member(node) is null
-                ? null
-                : await peers.CallAsync(node, now.Epoch, PeerRequest.Probe.Instance, deadline, CancellationToken.None);
-            if (watch.HasAnswered || (reply is not PeerReply.Lost && !(reply is PeerReply.Unreachable && deadline.HasPassed(time))))
-            {
-                return false;
-            }
-
-            await (deadline.HasPassed(time) ? Task.CompletedTask : Task.Delay(UntilPing, time)); // its connection has broken
-        }
-
-        return true;
-    }
-
-#pragma warning disable CA1001 // a source without a timer needs no disposing
-    private sealed class Watch
-#pragma warning restore CA1001
-    {
-        public CancellationTokenSource Silence = new(); // cancelled, and replaced, when the node is found silent
-        public int Calls;
-        public int IsFollowed;
-        public volatile bool HasAnswered;
-        public volatile bool IsSilent;
     }
 }

@@ -91,12 +91,21 @@ internal struct LeaderSearch
     /// <summary>Chooses again after the chosen node has not answered. Only for a request that changes nothing.</summary>
     public void SkipUnanswered(string problem) => Skip(CandidateState.Declining, new(NotDoneReason.Unavailable, problem));
 
+    private static bool IsUnfit(CandidateState state) =>
+        state is CandidateState.Resigned or CandidateState.Full or CandidateState.Unwritable;
+
     // Returns false if the refusal is about the request, so that every node would give it.
     private bool TrySkip(WriteOutcome.NotDone refusal)
     {
         if (refusal.Reason is not (NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded))
         {
             return false;
+        }
+
+        if (refusal.Detail == LeaderFitness.Resigned.Detail)
+        {
+            Skip(CandidateState.Resigned, NoOwner);
+            return true;
         }
 
         var state =
@@ -114,6 +123,11 @@ internal struct LeaderSearch
         if (!isStandIn)
         {
             Refusal = refusal;
+        }
+
+        if (asked.Role == LeaderRole.Hub && IsUnfit(state))
+        {
+            _parts.Leaders.NoteHub(_slot!.Value, default);
         }
 
         _stateOf = _stateOf.With(node, state);
@@ -153,19 +167,20 @@ internal struct LeaderSearch
         {
             Node = to.Leader,
             Role = _slot is null ? LeaderRole.Borrower : to.Role,
-            Via = _parts.Leaders.CanReach(to.Leader) ? default : _relay,
+            Via = _parts.Leaders.CanReach(to.Leader) ? default : _parts.Leaders.RelayTo(to.Leader) ?? _relay,
+            IsLastResort = IsUnfit(_stateOf(to.Leader)), // it has refused, but has kept the slot
         };
     }
 
     private readonly LeaderChoice Choose(bool toHub)
     {
-        if (toHub)
+        var choice = toHub ? Leadership.ChooseHub(_cluster, _stateOf) : Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf);
+        if (choice.Node is { } node && _parts.Leaders.RelayTo(node) is { } relay)
         {
-            return new LeaderChoice { Node = Leadership.HubOf(_cluster, _stateOf), Role = LeaderRole.Borrower };
+            choice = choice with { Via = relay };
         }
 
         // Operations that merge end at a fallback if the nodes keep naming each other.
-        var choice = Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf);
-        return _redirects > RedirectsMax ? choice with { IsFallback = true } : choice;
+        return !toHub && _redirects > RedirectsMax ? choice with { IsFallback = true } : choice;
     }
 }

@@ -18,6 +18,7 @@ internal static class Leadership
     {
         var owners = cluster.Ring.Owners(slot);
         var (choice, full, firstFull, firstSilent) = (default(LeaderChoice), 0, default(NodeId), default(NodeId?));
+        NodeId? firstResigned = null;
         foreach (var owner in owners)
         {
             if (!cluster.IsMember(owner))
@@ -37,6 +38,7 @@ internal static class Leadership
                 Why = state,
                 IsFallback = choice.IsFallback || LeadershipWithoutBallots.MayStillLead(cluster, state, kind),
             };
+            firstResigned ??= state == CandidateState.Resigned ? owner : null;
             firstSilent ??= state == CandidateState.Silent ? owner : null;
             if (choice.IsFallback && kind != OperationKind.Merging)
             {
@@ -51,21 +53,36 @@ internal static class Leadership
 
         // Without the last resort, a cluster whose disks are full could not be emptied.
         return full > owners.Length / 2 ? choice with { Node = firstFull, IsLastResort = true }
+            : firstResigned is not null ? choice with { Node = firstResigned, IsLastResort = true }
             : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, stateOf), IsFallback = true }
             : choice with { Node = firstSilent };
     }
 
-    /// <summary>Returns the <em>hub</em>, which runs the jobs that use several slots: the member with the lowest id that is up.</summary>
-    public static NodeId? HubOf(ClusterSnapshot cluster, Func<NodeId, CandidateState> stateOf)
+    /// <summary>
+    /// Chooses the <em>hub</em>, which runs the jobs that use several slots: the member with the lowest id that is up. If all have refused,
+    /// the one with the best disk is the last resort.
+    /// </summary>
+    public static LeaderChoice ChooseHub(ClusterSnapshot cluster, Func<NodeId, CandidateState> stateOf)
     {
-        NodeId? hub = null;
-        foreach (var member in cluster.Topology.Members)
+        var up = First(CandidateState.Up);
+        return new LeaderChoice
         {
-            var isBefore = hub is not { } first || RankAsHub(cluster, member.Id).CompareTo(RankAsHub(cluster, first)) < 0;
-            hub = isBefore && stateOf(member.Id) == CandidateState.Up ? member.Id : hub;
-        }
+            Node = up ?? First(CandidateState.Resigned) ?? First(CandidateState.Full) ?? First(CandidateState.Unwritable),
+            Role = LeaderRole.Borrower,
+            IsLastResort = up is null,
+        };
 
-        return hub;
+        NodeId? First(CandidateState state)
+        {
+            NodeId? hub = null;
+            foreach (var member in cluster.Topology.Members)
+            {
+                var isBefore = hub is not { } first || RankAsHub(cluster, member.Id).CompareTo(RankAsHub(cluster, first)) < 0;
+                hub = isBefore && stateOf(member.Id) == state ? member.Id : hub;
+            }
+
+            return hub;
+        }
     }
 
     /// <summary>
@@ -120,7 +137,7 @@ internal readonly record struct LeaderChoice
     /// <summary>True if another node may lead, so that this one runs only operations that merge, and asks nobody before.</summary>
     public bool IsFallback { get; init; }
 
-    /// <summary>True if most owners are full, so that a full one runs the operations that only remove.</summary>
+    /// <summary>True if the node has refused, but no other can do better. A full one then runs the operations that only remove.</summary>
     public bool IsLastResort { get; init; }
 
     /// <summary>The last owner that was passed over; null if none was.</summary>

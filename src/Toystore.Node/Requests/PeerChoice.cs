@@ -8,7 +8,7 @@ namespace Toystore.Node.Requests;
 /// Chooses the owner to ask: of those in the best state, the better of two drawn at random, by latency times load. Always taking the
 /// fastest would send all nodes to the same owner until it is the slowest (Mitzenmacher 2001; C3, NSDI 2015).
 /// </summary>
-internal sealed class PeerChoice(IPeers peers, Laggards laggards, NodeRandom random)
+internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards laggards, NodeRandom random)
 {
     /// <summary>The owners that lack data, as far as this node knows.</summary>
     public Laggards Laggards => laggards;
@@ -50,6 +50,7 @@ internal sealed class PeerChoice(IPeers peers, Laggards laggards, NodeRandom ran
     private int RankOf(NodeId owner) =>
         peers.Health(owner).State switch
         {
+            PeerState.Up when leaders.IsSilent(owner) => 2,
             PeerState.Up or PeerState.Unknown => laggards.Has(owner) ? 1 : 0,
             PeerState.Suspect => 2,
             PeerState.Refusing => 3,

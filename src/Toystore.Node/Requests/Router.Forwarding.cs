@@ -244,9 +244,9 @@ internal sealed partial class Router
 
                 reply = await SendWriteAsync(snapshot, choice, new(key, value, options), deadline, search.MayGiveUp);
             }
-            else if (choice.Role == LeaderRole.Owner && !coordinator.CanStore(value))
+            else if (parts.Fitness.RefusalOfWrite(slot, value) is { } refused)
             {
-                reply = new PeerReply.Written(coordinator.Unwritable());
+                reply = new PeerReply.Written(refused);
             }
             else
             {
@@ -307,7 +307,7 @@ internal sealed partial class Router
             : options.Policy == ConflictPolicy.Replace ? ClusterLevel.OfReplacing
             : (value ?? (options.Update as Update.Swap)?.By)?.ContentEncoding is not null ? ClusterLevel.OfContentEncodings
             : ClusterLevel.First;
-        return parts.Leaders.CallAsync(to, snapshot.EpochOf(Slot.Of(key), level), write, deadline, givesUp);
+        return parts.Leaders.CallAsync(to, snapshot.EpochOf(Slot.Of(key), level), write, deadline, givesUp, canBeRepeated: false);
     }
 
     private static WriteOutcome OutcomeOf(PeerReply reply, NodeId node, int w, bool isLate = false) =>

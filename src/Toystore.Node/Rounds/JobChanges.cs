@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Voting;
 using Toystore.Storage;
 using Toystore.Tasks;
 
@@ -76,6 +77,11 @@ internal sealed class JobChanges(
             if (needsRoom && isDiskFull)
             {
                 Keys.UndoTo(before);
+                if (job.IsWrite && !request.Batch.IsLastResort && !Leads.IsSoleOwner(Parts.Coordination.Cluster.Now, request.Slot))
+                {
+                    return false; // the disk has filled since the batch arrived, so its next try goes to another node
+                }
+
                 reply = Errors.Of(Parts.Coordinator.Unwritable());
             }
             else if (needsRoom != (_needsRoom ??= needsRoom))

@@ -50,15 +50,8 @@ internal sealed partial class Leader : ILeader
     /// <summary>Returns the length of the leader's queues.</summary>
     public IEnumerable<QueueReading> Queues() => [new("work of the leader", _queues.Count, null)];
 
-    /// <summary>True unless the jobs write, this node's store takes no writes, and another owner's may.</summary>
-    public bool Takes(Slot slot, JobBatch batch) =>
-        !batch.IsWrite
-        || batch.Role != LeaderRole.Owner
-        || _coordinator.CanStore(batch.IsLastResort ? default(Value?) : new Value(default))
-        || _coordination.Cluster.Now.Ring.AllOwners(slot).Length <= 1;
-
     /// <summary>
-    /// Runs jobs that this node <see cref="Takes"/>, unless their deadline passes before. Those without a reply are to be sent again.
+    /// Runs jobs that this node does not refuse, unless their deadline passes before. Those without a reply are to be sent again.
     /// <paramref name="since"/>: see <see cref="JobRequest.Since"/>.
     /// </summary>
     public ValueTask<JobResult> RunAsync(Slot slot, JobBatch batch, ulong since, Deadline deadline) =>
@@ -90,9 +83,9 @@ internal sealed partial class Leader : ILeader
 
         try
         {
-            if (!Takes(request.Slot, batch))
+            if (RefusalOf(request.Slot, batch) is { } refused)
             {
-                return new PeerReply.Refused(_coordination.Store.Writable, _coordinator.Unwritable().Detail);
+                return refused;
             }
 
             var (replies, redirect) = await RunAsync(request.Slot, batch, since, deadline);

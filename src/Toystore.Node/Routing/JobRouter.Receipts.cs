@@ -17,6 +17,20 @@ internal sealed partial class JobRouter
     // The hub votes on every write. An owner may run one that merges without a vote, and then without a receipt.
     private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.NeedsBallot || role != LeaderRole.Owner;
 
+    // True if no job's outcome stays unknown when the reply to its batch is lost.
+    private static bool CanBeRepeated(JobBatch batch)
+    {
+        foreach (var job in batch.Jobs)
+        {
+            if (job.IsWrite && (batch.Receipt is null || !IsCovered(job, batch.Role)))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     // The replies of a batch that is void. A job is not sent again if a later one of its client may have run.
     private static Reply[] RepliesOfVoid(JobBatch batch, string problem)
     {

@@ -142,7 +142,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             var batch = BatchOf(jobs, choice, asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(only, jobs, choice) : null));
             var attempt =
                 node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !isPoll)
-                : !leader.Takes(slot, batch) ? Attempt.NotRun(new PeerReply.Refused(parts.Store.Writable, parts.Store.State.Problem ?? ""))
+                : leader.RefusalOf(slot, batch) is { } refused ? Attempt.NotRun(refused)
                 : Attempt.Of(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
             if (attempt.Instead is not { } reply)
             {
@@ -185,7 +185,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
         batch = PrepareFootprints(batch, node);
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
         var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
-        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp);
+        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, CanBeRepeated(batch));
         switch (reply)
         {
             case PeerReply.Ran(var bytes)

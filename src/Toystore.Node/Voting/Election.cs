@@ -5,7 +5,6 @@ using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Storage;
 
 namespace Toystore.Node.Voting;
 
@@ -94,15 +93,14 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
 
         // A leader that is at work may need time for its round. An idle one answers at once, or loses its slots unasked.
-        var options =
-            (isForHub ? VoteOptions.IsForHub : 0) | (parts.Coordination.Store.Writable == StoreWrite.Done ? 0 : VoteOptions.IsUnwritable);
+        var options = (isForHub ? VoteOptions.IsForHub : 0) | (parts.Coordination.Fitness.IsSound ? 0 : VoteOptions.IsUnwritable);
         var request = new PeerRequest.Votes(
             VoteKind.Yield,
             leader,
             [.. slots.Select(each => new SlotQuestion(each.Slot, default, options))]
         );
         var due = isHeard ? deadline : new Deadline(Math.Min(deadline.Timestamp, Deadline.After(IdleLeaderTimeout, parts.Time).Timestamp));
-        var reply = await leaders.CallAsync(new LeaderChoice { Node = rival, Via = relay }, cluster.Epoch, request, due, givesUp: isHeard);
+        var reply = await leaders.CallAsync(new LeaderChoice { Node = rival, Via = relay }, cluster.Epoch, request, due, givesUp: true);
         if (reply is PeerReply.Lost && !isHeard && due != deadline)
         {
             leaders.NoteSilent(rival);

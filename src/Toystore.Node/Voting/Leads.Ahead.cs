@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;
@@ -76,7 +75,7 @@ internal sealed partial class Leads
 
     private bool MayClaimAhead(ClusterSnapshot cluster) =>
         ReferenceEquals(cluster, parts.Coordination.Cluster.Now)
-        && parts.Coordination is { IsClosed: false, Handover.IsClosed: false, Store.Writable: StoreWrite.Done };
+        && parts.Coordination is { IsClosed: false, Handover.IsClosed: false, Fitness.IsSound: true };
 
     // Skips the slots that are in a round, since that may hold an election of its own. Returns false if a slot was refused.
     private async Task<bool> TryTakeAheadAsync(ClusterSnapshot cluster, Slot[] slots)

@@ -4,7 +4,6 @@ using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Storage;
 
 namespace Toystore.Node.Voting;
 
@@ -16,6 +15,11 @@ internal sealed partial class Leads
     {
         var cluster = parts.Coordination.Cluster.Now;
         var isLoan = request.Kind == VoteKind.Lend;
+        if (isLoan && Array.Exists(request.Each, question => parts.Coordination.Fitness.IsCutOff(question.Slot)))
+        {
+            return PeerReply.Overloaded.Instance; // the hub asks the next owners
+        }
+
         var kept = Array.ConvertAll(request.Each, question => Keeps(cluster, question, request.Leader, isLoan));
         var given = await Task.WhenAll(
             request.Each.Select(
@@ -48,7 +52,7 @@ internal sealed partial class Leads
         };
 
     // Returns null if this node gives the slot up. The hub yields only to a hub that ranks before it. An owner yields to any hub, and to an
-    // owner that comes before it, where one whose disk takes no writes comes last.
+    // sound owner that comes before it. A node that cannot do its work yields to anybody.
     private SlotAnswer? Keeps(ClusterSnapshot cluster, SlotQuestion question, NodeId asker, bool isLoan)
     {
         var (slot, isForHub) = (question.Slot, isLoan || question.Options.HasFlag(VoteOptions.IsForHub));
@@ -57,16 +61,21 @@ internal sealed partial class Leads
             return null;
         }
 
+        var fitness = parts.Coordination.Fitness;
+        var isAskerSound = !question.Options.HasFlag(VoteOptions.IsUnwritable);
         if (queues.IsBorrowed(slot))
         {
-            return isForHub && Leadership.RankAsHub(cluster, asker).CompareTo(Leadership.RankAsHub(cluster, cluster.Self)) < 0
-                ? null
-                : new SlotAnswer(VoteVerdict.Borrowed) { Leader = cluster.Self };
+            // While all disks are full, a slot would otherwise go back and forth between its owner and the hub.
+            var keeps = isForHub
+                ? fitness.IsSound && Leadership.RankAsHub(cluster, cluster.Self).CompareTo(Leadership.RankAsHub(cluster, asker)) <= 0
+                : fitness.IsSound || (fitness.IsHubOfLastResort && !isAskerSound && !fitness.IsCutOff(slot));
+            return keeps ? new SlotAnswer(VoteVerdict.Borrowed) { Leader = cluster.Self } : null;
         }
 
-        var own = (parts.Coordination.Store.Writable != StoreWrite.Done, (uint)cluster.PositionOfSelf(slot));
-        var theirs = (question.Options.HasFlag(VoteOptions.IsUnwritable), (uint)cluster.Ring.AllOwners(slot).IndexOf(asker));
-        return !isForHub && own.CompareTo(theirs) < 0 && ReadyFor(cluster, slot) is not null ? SlotAnswer.Of(VoteVerdict.Led) : null;
+        var comesFirst = !isAskerSound || (uint)cluster.PositionOfSelf(slot) < (uint)cluster.Ring.AllOwners(slot).IndexOf(asker);
+        return !isForHub && comesFirst && fitness.CanLead(slot) && ReadyFor(cluster, slot) is not null
+            ? SlotAnswer.Of(VoteVerdict.Led)
+            : null;
     }
 
     private Task<Given> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to) => queues.BetweenRoundsAsync(slot, () =>

@@ -27,4 +27,11 @@ internal static partial class Log
 
     [LoggerMessage(2104, LogLevel.Information, "This node gave up the borrowed slot {Slot} (slots given up since startup: {Count})")]
     public static partial void ReturnedSlot(this ILogger logger, int slot, long count);
+
+    [LoggerMessage(
+        2110,
+        LogLevel.Warning,
+        "This node cannot reach {Members}, although others can. It leaves the hub's role and {Slots} slots to other nodes. Check the network."
+    )]
+    public static partial void CutOffFromOwners(this ILogger logger, IEnumerable<NodeId> members, int slots);
 }

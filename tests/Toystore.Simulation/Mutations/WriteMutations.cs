@@ -100,8 +100,8 @@ internal static class WriteMutations
             "A conditional write whose owner did not answer goes to the next one, and then two may win.",
             new Edit(
                 Forwarding,
-                "var isDown = outcome == Handover.Stopping ||",
-                "var isDown = outcome == Handover.Stopping || (IsPlanted && outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }) ||"
+                "search.GoesOnAfter(reply)",
+                "search.GoesOnAfter(IsPlanted && reply is PeerReply.Lost or PeerReply.Unreachable or PeerReply.Written(WriteOutcome.Unknown) ? new PeerReply.Written(Handover.Stopping) : reply)"
             )
         ),
         new(

@@ -52,6 +52,18 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
             ? Task.WhenAll(SendAsync(until), new NoteClient(world, plan, name, world.For($"notes of {name}")).RunAsync(until))
             : SendAsync(until);
 
+    /// <summary>Sends one request for an account, and returns it with its outcome.</summary>
+    public async Task<BankRequest> AskAsync(int node, int from, BankKind kind)
+    {
+        var request = new BankRequest($"{name}.{++_requests}", kind, from, (from + chance.Next(1, plan.Accounts)) % plan.Accounts);
+        world.Trace.Note(name, $"asks {world.Nodes[node].Id} for {request}");
+        Bank.Began(request);
+        await RunAsync(request, node);
+        world.Trace.Note(name, $"is told of {request}");
+        Bank.Ended(request);
+        return request;
+    }
+
     private async Task SendAsync(long until)
     {
         while (world.Loop.Now < until)
@@ -59,18 +71,7 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
             await world.Loop.PassAsync(chance.Exponential(plan.Pause));
             if (chance.Next(world.Nodes.Count) is var node && world.IsUp(node))
             {
-                var from = chance.Next(plan.Accounts);
-                var request = new BankRequest(
-                    $"{name}.{++_requests}",
-                    chance.Pick(plan.Kinds),
-                    from,
-                    (from + chance.Next(1, plan.Accounts)) % plan.Accounts
-                );
-                world.Trace.Note(name, $"asks {world.Nodes[node].Id} for {request}");
-                Bank.Began(request);
-                await RunAsync(request, node);
-                world.Trace.Note(name, $"is told of {request}");
-                Bank.Ended(request);
+                await AskAsync(node, chance.Next(plan.Accounts), chance.Pick(plan.Kinds));
             }
         }
     }

@@ -61,6 +61,11 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await new CleanCut(world, _faults, side).RunAsync();
         }
 
+        if (world.Shape is { TroublesLeader: true, Bank: { } bank })
+        {
+            await new TroubledLeader(world, bank).RunAsync();
+        }
+
         var watching = Task.WhenAll(
             SampleAsync(),
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),

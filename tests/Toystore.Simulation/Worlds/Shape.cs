@@ -123,6 +123,9 @@ internal sealed record Shape
     /// <summary>What clients do to the accounts of a bank; null if there is none.</summary>
     public BankPlan? Bank { get; init; }
 
+    /// <summary>True if the run begins with a <see cref="TroubledLeader"/>.</summary>
+    public bool TroublesLeader { get; init; }
+
     /// <summary>True if watchers keep copies of the store.</summary>
     public bool HasWatchers { get; init; }
 
@@ -311,7 +314,7 @@ internal sealed record Shape
 
         if (seed >= FirstFilling)
         {
-            return Themes.Fill(shape, Chance.For(seed, "full disks"));
+            return Themes.Fill(shape, Chance.For(seed, "full disks"), seed);
         }
 
         if (seed >= FirstBackedUp)

@@ -1,0 +1,85 @@
+using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Decides whether this node can do the work of a leader or of the hub. It cannot while its disk refuses writes, or while it is cut off
+/// from owners that other members reach (<see cref="Detours"/>). It then refuses requests, so that their senders ask the next node, and
+/// yields its slots to that node. Safe to call from any thread.
+/// </summary>
+/// <remarks>
+/// Senders remember no refusal. That costs them a round trip for each batch, but they always agree on who leads.
+/// </remarks>
+internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, TimeProvider time)
+{
+    /// <summary>The refusal of a node that could try, and will if no other can. Its text is part of the peer protocol.</summary>
+    public static readonly PeerReply.Refused Resigned = new(StoreWrite.Overloaded, "The node has given up leading the key's slot.");
+
+    // A disk near its reserve is full and has room by turns, and the roles must not move each time.
+    private static readonly TimeSpan Probation = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LastResortLasts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefusalLasts = TimeSpan.FromMilliseconds(100);
+
+    private DiskRefusal? _lastRefusal;
+    private long _probationEnd = long.MinValue;
+    private long _lastResortEnd = long.MinValue;
+
+    /// <summary>True if this node has been able to lead all slots for ten seconds. Only then does it take roles from other nodes.</summary>
+    public bool IsSound => !IsInTrouble() && time.GetTimestamp() >= Volatile.Read(ref _probationEnd);
+
+    /// <summary>True if this node has just had to act as the hub, because no member is sound.</summary>
+    public bool IsHubOfLastResort => time.GetTimestamp() < Volatile.Read(ref _lastResortEnd);
+
+    /// <summary>True if this node can lead a slot now.</summary>
+    public bool CanLead(Slot slot) => !IsInTrouble() || (store.Writable == StoreWrite.Done && !IsCutOff(slot));
+
+    /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
+    public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;
+
+    /// <summary>Notes that a sender has found no better hub than this node.</summary>
+    public void NoteHubOfLastResort() => Volatile.Write(ref _lastResortEnd, Deadline.After(LastResortLasts, time).Timestamp);
+
+    /// <summary>Returns the refusal of this node's disk; null if it accepts writes, or is only full and that is allowed.</summary>
+    public PeerReply.Refused? RefusalOfDisk(bool mayBeFull = false)
+    {
+        var disk = store.Writable;
+        if (disk == StoreWrite.Done || (disk == StoreWrite.Full && mayBeFull))
+        {
+            return null;
+        }
+
+        // The store's state is too expensive to read for each batch.
+        var last = _lastRefusal;
+        if (last is null || last.Reply.Reason != disk || last.Expiry.HasPassed(time))
+        {
+            var reply = new PeerReply.Refused(disk, store.State.Problem ?? "The node's disk refuses writes.");
+            _lastRefusal = last = new DiskRefusal(reply, Deadline.After(RefusalLasts, time));
+        }
+
+        return last.Reply;
+    }
+
+    /// <summary>Returns the reason why this node does not run a conditional write or an update; null if it does.</summary>
+    /// <remarks>A full node runs one without a value, which may be a removal. If it needs space, the other owners vote for it.</remarks>
+    public WriteOutcome.NotDone? RefusalOfWrite(Slot slot, Value? value)
+    {
+        var refused = CanLead(slot) ? null : RefusalOfDisk(mayBeFull: value is null) ?? (IsCutOff(slot) ? Resigned : null);
+        return refused is null ? null : LeaderSearch.OutcomeOf(refused);
+    }
+
+    // Trouble also starts the probation anew.
+    private bool IsInTrouble()
+    {
+        if (store.Writable == StoreWrite.Done && leaders.Detours is null)
+        {
+            return false;
+        }
+
+        Volatile.Write(ref _probationEnd, Deadline.After(Probation, time).Timestamp);
+        return true;
+    }
+
+    private sealed record DiskRefusal(PeerReply.Refused Reply, Deadline Expiry);
+}

@@ -1,0 +1,50 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <content>Leaves jobs to other nodes while this one cannot do its work (<see cref="LeaderFitness"/>).</content>
+internal sealed partial class Leader
+{
+    private LeaderFitness Fitness => _coordination.Fitness;
+
+    /// <summary>Returns the reason why the sender of a batch has to ask another node; null if this one takes it.</summary>
+    public PeerReply.Refused? RefusalOf(Slot slot, JobBatch batch)
+    {
+        if (Fitness.IsSound || (batch.Role != LeaderRole.Borrower && Leads.IsSoleOwner(_coordination.Cluster.Now, slot)))
+        {
+            return null;
+        }
+
+        if (batch.IsLastResort)
+        {
+            if (batch.Role == LeaderRole.Borrower)
+            {
+                Fitness.NoteHubOfLastResort();
+            }
+
+            return null;
+        }
+
+        // Reads have to find the same hub as writes, or the two hubs would keep taking slots from each other.
+        if ((batch.IsWrite || batch.Role == LeaderRole.Borrower) && Fitness.RefusalOfDisk() is { } refused)
+        {
+            return refused;
+        }
+
+        if (batch.IsToFallback || !_coordination.Cluster.Now.HasBallots)
+        {
+            return null;
+        }
+
+        // Reads and long polls follow the writes, since this node's copies fall behind. Not so while there may be senders of an earlier
+        // release: if all disks are full, they would find no last resort.
+        var isForHub = batch.Role == LeaderRole.Borrower || _queues.IsBorrowed(slot);
+        var movesReads = _coordination.Cluster.Now.Topology.Level.Number > ClusterLevel.OfBallots;
+        return isForHub || Fitness.IsCutOff(slot) || (movesReads && !Fitness.CanLead(slot)) ? LeaderFitness.Resigned : null;
+    }
+}

@@ -1,0 +1,110 @@
+using Microsoft.Extensions.Logging;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Voting;
+
+/// <summary>
+/// Tells broken links from dead nodes. While this node reaches too few owners of some slot, it pings the missing members through others
+/// once a second. If enough of them answer, another node can lead in its place, and it publishes <see cref="Detours"/>. If they are dead or
+/// behind a partition, nobody on this side could do better, and nothing changes. A node that has all its quorums sends nothing.
+/// </summary>
+internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IBackgroundJob
+{
+    private const int RelaysAskedMax = 4;
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _loop = Task.CompletedTask;
+    private (ClusterSnapshot? Cluster, List<NodeId> Missing, Slot[] Slots) _withoutQuorum = (null, [], []); // the last result
+
+    private LeaderCalls Leaders => parts.Leaders;
+
+    /// <inheritdoc/>
+    public void Start() => _loop = WorkAsync();
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _stopping.Cancel();
+        await _loop;
+        _stopping.Dispose();
+    }
+
+    private static bool HasQuorum(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp) =>
+        VotingParts.VotesNeeded(cluster, slot).Missing(cluster, slot, isUp) == 0
+        && OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, VotingParts.PromisesNeeded(cluster, slot)).Missing(cluster, slot, isUp) == 0;
+
+    private async Task WorkAsync()
+    {
+        try
+        {
+            var wasCutOff = false;
+            while (true)
+            {
+                await Task.Delay(Pause, parts.Time, _stopping.Token);
+                var found = await SurveyAsync(parts.Cluster.Now).WaitAsync(_stopping.Token);
+
+                // One survey is not enough: a node that has just started is reached by some members before others.
+                Publish(wasCutOff ? found : null);
+                wasCutOff = found is not null;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The node stops.
+        }
+    }
+
+    private void Publish(Detours? detours)
+    {
+        if (detours is not null && Leaders.Detours is null)
+        {
+            logger.CutOffFromOwners(detours.Relays.Keys, detours.CutOff.Count);
+        }
+
+        Leaders.Detours = detours;
+    }
+
+    // Returns null unless relays would give some slot its quorum back.
+    private async Task<Detours?> SurveyAsync(ClusterSnapshot cluster)
+    {
+        var others = Leaders.Others();
+        var missing = others.FindAll(node => !Leaders.CanReach(node));
+        if (!cluster.HasBallots || missing.Count == 0 || SlotsWithoutQuorum(cluster, missing) is not { Length: > 0 } slots)
+        {
+            return null;
+        }
+
+        var candidates = others.Except(missing).Take(RelaysAskedMax).ToList();
+        var ways = missing.SelectMany(node => candidates.Select(relay => (Node: node, Relay: relay))).ToList();
+        var answers = await Task.WhenAll(ways.Select(way => Leaders.PingThroughAsync(way.Relay, way.Node)));
+        var relays = ways.Where((_, index) => answers[index]).DistinctBy(static way => way.Node).ToDictionary();
+        if (relays.Count == 0)
+        {
+            return null;
+        }
+
+        // Requests avoid these links from now on, so nothing else may find that they work again.
+        missing.ForEach(Leaders.Ping);
+        var cutOff = new SlotSet(
+            slots.Where(slot => HasQuorum(cluster, slot, node => !missing.Contains(node) || relays.ContainsKey(node)))
+        );
+        return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
+    }
+
+    private Slot[] SlotsWithoutQuorum(ClusterSnapshot cluster, List<NodeId> missing)
+    {
+        if (!ReferenceEquals(cluster, _withoutQuorum.Cluster) || !missing.SequenceEqual(_withoutQuorum.Missing))
+        {
+            var slots = Array.FindAll(SlotSet.All().ToArray(), slot => !HasQuorum(cluster, slot, node => !missing.Contains(node)));
+            _withoutQuorum = (cluster, missing, slots);
+        }
+
+        return _withoutQuorum.Slots;
+    }
+}
