@@ -182,7 +182,8 @@ public sealed class HubOverlapTests
             Assert.Equal(2, BatchesSent(cluster));
         });
 
-    private static int BatchesSent(TestCluster cluster) => cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ToLeader);
+    private static int BatchesSent(TestCluster cluster) =>
+        cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ToLeader { Request: PeerRequest.RunJobs });
 
     private static async Task<Task<string>> BeginLongAsync(
         TestCluster cluster,
