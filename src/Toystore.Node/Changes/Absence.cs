@@ -7,8 +7,8 @@ namespace Toystore.Node.Changes;
 /// <param name="Total">The time over all processes of this node. Time in which the node did not run, or did not see most members alive,
 /// does not count.</param>
 /// <param name="Here">The part of that time in this process.</param>
-/// <param name="Since">The moment since which this process holds the member dead (<see cref="Membership.Verdict.Since"/>); 0 if it has no
-/// verdict yet.</param>
+/// <param name="Since">The moment since which this process holds the member dead (<see cref="Membership.MemberVerdict.Since"/>); 0 if it
+/// has no verdict yet.</param>
 internal readonly record struct Absence(TimeSpan Total, TimeSpan Here, long Since);
 
 /// <summary>

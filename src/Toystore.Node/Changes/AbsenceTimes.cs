@@ -21,7 +21,7 @@ namespace Toystore.Node.Changes;
 /// <param name="verdicts">Returns membership's verdict on a member; null if there is none.</param>
 /// <param name="store">The disk of this node.</param>
 /// <param name="time">The clock.</param>
-internal sealed class AbsenceTimes(NodeId self, Func<NodeId, Verdict?> verdicts, IStore store, TimeProvider time)
+internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> verdicts, IStore store, TimeProvider time)
 {
     private const byte Version = 1;
     private const int EntryBytes = 12;

@@ -9,7 +9,7 @@ internal sealed partial class MembershipLoop
     private readonly MembershipMetrics? _metrics;
 
     /// <summary>Returns how long this node has held a verdict.</summary>
-    public TimeSpan Lasting(Verdict verdict) => _time.GetElapsedTime(verdict.Since);
+    public TimeSpan Lasting(MemberVerdict verdict) => _time.GetElapsedTime(verdict.Since);
 
     /// <summary>Reads the figures under the lock of the loop; returns <paramref name="before"/> if the loop has not begun.</summary>
     public T Read<T>(Func<MembershipFigures, T> read, T before)

@@ -57,7 +57,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
 
     // Both are read without the lock, and replaced as a whole.
     private volatile Places _places;
-    private Dictionary<NodeId, Verdict> _verdicts = [];
+    private Dictionary<NodeId, MemberVerdict> _verdicts = [];
 
     public MembershipLoop(
         MembershipSetup setup,
@@ -115,7 +115,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
     }
 
     /// <summary>Returns the verdict on a node; null if nothing is known of the node. Cheap, because every request asks for it.</summary>
-    public Verdict? VerdictOf(NodeId node) => Volatile.Read(ref _verdicts).GetValueOrDefault(node);
+    public MemberVerdict? VerdictOf(NodeId node) => Volatile.Read(ref _verdicts).GetValueOrDefault(node);
 
     /// <summary>Returns the number of membership's own requests that wait for an answer from a node.</summary>
     public int CallsTo(NodeId node)
@@ -301,13 +301,13 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         return new Aftermath(calls, events, writes, _hasLeft && swim.IsFarewellTold ? Wish.Farewell : Wish.None);
     }
 
-    private Verdict VerdictOn(MemberView member) =>
+    private MemberVerdict VerdictOn(MemberView member) =>
         new(
             member.State,
             member.Incarnation,
             member.By,
             _origin + (long)(member.Since.Ticks / (double)TimeSpan.TicksPerSecond * _time.TimestampFrequency),
-            Verdict.ProblemOf(member.Node, member.State, member.By)
+            MemberVerdict.ProblemOf(member.Node, member.State, member.By)
         );
 
     // The timer is only ever set to an earlier time: firing too soon costs less than setting it again with every packet.

@@ -16,7 +16,7 @@ namespace Toystore.Node.Membership;
 /// </summary>
 /// <param name="links">The links to the other nodes.</param>
 /// <param name="verdicts">Returns the verdict of membership on a node; null if it knows nothing of the node.</param>
-internal sealed class SteeredPeers(IPeers links, Func<NodeId, Verdict?> verdicts) : IPeers
+internal sealed class SteeredPeers(IPeers links, Func<NodeId, MemberVerdict?> verdicts) : IPeers
 {
     private readonly ConcurrentDictionary<NodeId, long> _withheld = new();
 
@@ -65,10 +65,10 @@ internal sealed class SteeredPeers(IPeers links, Func<NodeId, Verdict?> verdicts
     public void HeardFrom(NodeId node) => links.HeardFrom(node);
 
     // Returns null if nothing speaks against the node.
-    private Verdict? Standing(NodeId node) =>
+    private MemberVerdict? Standing(NodeId node) =>
         verdicts(node) is { State: not MemberState.Alive } ? Standing(node, links.Health(node)) : null;
 
-    private Verdict? Standing(NodeId node, in PeerHealth health) =>
+    private MemberVerdict? Standing(NodeId node, in PeerHealth health) =>
         verdicts(node) is { State: not MemberState.Alive } verdict
         && (verdict.State == MemberState.Left || health.LastAnswer <= verdict.Since)
             ? verdict

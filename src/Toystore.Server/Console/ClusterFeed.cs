@@ -15,7 +15,7 @@ internal sealed record ClusterPicture(
 )
 {
     /// <summary>The health of the cluster, judged by this state.</summary>
-    public Verdict Verdict { get; } = Verdict.Of(Status, Moves);
+    public HealthSummary HealthSummary { get; } = HealthSummary.Of(Status, Moves);
 }
 
 /// <summary>The rates of client requests, per second.</summary>

@@ -18,7 +18,7 @@ public sealed class AbsenceTests : IAsyncDisposable
 
     private readonly ManualTime _time = new();
     private readonly MemoryStore _store = new();
-    private readonly Dictionary<NodeId, Verdict> _verdicts = [];
+    private readonly Dictionary<NodeId, MemberVerdict> _verdicts = [];
 
     public AbsenceTests()
     {
@@ -168,7 +168,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     private void Hold(NodeId member, MemberState state) =>
-        _verdicts[member] = new Verdict(state, default, default, _time.GetTimestamp(), null);
+        _verdicts[member] = new MemberVerdict(state, default, default, _time.GetTimestamp(), null);
 
     private async Task<AbsenceTimes> StartAsync()
     {

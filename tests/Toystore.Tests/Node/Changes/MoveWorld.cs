@@ -183,10 +183,10 @@ internal sealed class MoveWorld
         return _time.GetElapsedTime(start);
     }
 
-    private Verdict? VerdictOn(NodeId member) =>
+    private MemberVerdict? VerdictOn(NodeId member) =>
         Members[member] is { IsUp: false, Down: var down }
-            ? new Verdict(MemberState.Dead, default, new NodeId(1), down, "It is dead.")
-            : new Verdict(MemberState.Alive, default, default, 1, null);
+            ? new MemberVerdict(MemberState.Dead, default, new NodeId(1), down, "It is dead.")
+            : new MemberVerdict(MemberState.Alive, default, default, 1, null);
 
     private async Task WorkAsync()
     {

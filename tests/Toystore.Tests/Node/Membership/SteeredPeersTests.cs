@@ -14,7 +14,7 @@ public sealed class SteeredPeersTests
     private static readonly PeerRequest Request = new PeerRequest.ReadDigest("k");
 
     private readonly Links _links = new();
-    private Verdict? _verdict;
+    private MemberVerdict? _verdict;
 
     private SteeredPeers Peers => new(_links, node => node == Other ? _verdict : null);
 
@@ -93,8 +93,8 @@ public sealed class SteeredPeersTests
         Assert.Equal((PeerState.Suspect, false), (Peers.Health(Other).State, Peers.Health(Other).IsCountedOn));
     }
 
-    private static Verdict Held(MemberState state, long since) =>
-        new(state, Incarnation.OfBoot(1), new NodeId(3), since, Verdict.ProblemOf(Other, state, new NodeId(3)));
+    private static MemberVerdict Held(MemberState state, long since) =>
+        new(state, Incarnation.OfBoot(1), new NodeId(3), since, MemberVerdict.ProblemOf(Other, state, new NodeId(3)));
 
     private ValueTask<PeerReply> AskAsync(PeerRequest request) =>
         Peers.CallAsync(Other, default, request, default, TestContext.Current.CancellationToken);

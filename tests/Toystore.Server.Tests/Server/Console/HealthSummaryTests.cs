@@ -2,16 +2,16 @@ using Toystore.Server.Console;
 
 namespace Toystore.Tests.Server.Console;
 
-public sealed class VerdictTests
+public sealed class HealthSummaryTests
 {
     private static readonly MovesReport Settled = new("1.1", true, "Everything is where it belongs.", 0, 0, 0, 0, null, [], [], []);
 
     [Fact]
     public void A_cluster_without_trouble_is_well()
     {
-        var verdict = Verdict.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled);
-        Assert.Equal((Weight.Good, "All is well: all 3 nodes are up, and every key has 3 copies."), (verdict.Weight, verdict.Sentence));
-        Assert.Empty(verdict.Findings);
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled);
+        Assert.Equal((Weight.Good, "All is well: all 3 nodes are up, and every key has 3 copies."), (summary.Weight, summary.Sentence));
+        Assert.Empty(summary.Findings);
     }
 
     [Theory]
@@ -19,15 +19,15 @@ public sealed class VerdictTests
     [InlineData(2, nameof(Weight.Bad))]
     public void Nodes_that_are_away_matter_as_much_as_clients_notice(int away, string weight)
     {
-        var verdict = Verdict.Of(
+        var summary = HealthSummary.Of(
             Cluster([.. Enumerable.Range(1, 5).Select(i => i <= away ? Up($"n{i}") with { Reachable = false, Node = null } : Up($"n{i}"))]),
             Settled
         );
-        Assert.Equal(weight, verdict.Weight.ToString());
-        Assert.Equal(verdict.Findings.OrderByDescending(finding => finding.Weight), verdict.Findings);
+        Assert.Equal(weight, summary.Weight.ToString());
+        Assert.Equal(summary.Findings.OrderByDescending(finding => finding.Weight), summary.Findings);
         for (var i = 1; i <= away; i++)
         {
-            Assert.Contains(verdict.Findings, finding =>
+            Assert.Contains(summary.Findings, finding =>
                 finding.Page == $"nodes/n{i}" && finding.Text.StartsWith($"n{i} does not answer", StringComparison.Ordinal)
             );
         }
@@ -37,9 +37,9 @@ public sealed class VerdictTests
     public void What_ends_by_itself_is_no_trouble()
     {
         var moving = Settled with { Settled = false, Summary = "300 slots move." };
-        var verdict = Verdict.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), moving);
-        Assert.Equal((Weight.Busy, "healing"), (verdict.Weight, verdict.Findings[0].Page));
-        Assert.Equal("300 slots move.", Assert.Single(verdict.Findings).Text);
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), moving);
+        Assert.Equal((Weight.Busy, "healing"), (summary.Weight, summary.Findings[0].Page));
+        Assert.Equal("300 slots move.", Assert.Single(summary.Findings).Text);
     }
 
     [Theory]
@@ -58,8 +58,8 @@ public sealed class VerdictTests
                 Node = Says with { Hints = [new HintStatus(target, 500, 5000, 3)] },
             }
         );
-        var verdict = Verdict.Of(Cluster(one, other, Up("n3") with { Reachable = false, Node = null }), Settled);
-        Assert.Equal(text, Assert.Single(verdict.Findings, finding => finding.Weight == Weight.Busy).Text);
+        var summary = HealthSummary.Of(Cluster(one, other, Up("n3") with { Reachable = false, Node = null }), Settled);
+        Assert.Equal(text, Assert.Single(summary.Findings, finding => finding.Weight == Weight.Busy).Text);
     }
 
     [Fact]
@@ -67,11 +67,11 @@ public sealed class VerdictTests
     {
         var full = Up("n1") with { Node = Says with { BytesFree = 1 << 20, BytesUsed = 1 << 30, CorruptRecords = 2 } };
         var odd = Up("n2") with { Problem = "It has other options." };
-        var verdict = Verdict.Of(Cluster(full, odd, Up("n3")), Settled with { Settled = false, WaitsFor = ["n9 is away."] });
-        Assert.Equal(Weight.Warning, verdict.Weight);
+        var summary = HealthSummary.Of(Cluster(full, odd, Up("n3")), Settled with { Settled = false, WaitsFor = ["n9 is away."] });
+        Assert.Equal(Weight.Warning, summary.Weight);
         Assert.All(
             ["The disk of n1 is nearly full: 1 MiB free.", "n1 has read 2 damaged records", "n2: It has other options.", "n9 is away."],
-            text => Assert.Contains(verdict.Findings, finding => finding.Text.StartsWith(text, StringComparison.Ordinal))
+            text => Assert.Contains(summary.Findings, finding => finding.Text.StartsWith(text, StringComparison.Ordinal))
         );
     }
 
@@ -82,16 +82,16 @@ public sealed class VerdictTests
         {
             Summary = "n3 has left the cluster.",
         };
-        var verdict = Verdict.Of(others, null);
-        Assert.Equal((Weight.Bad, "n3 has left the cluster."), (verdict.Weight, verdict.Sentence));
-        Assert.Empty(verdict.Findings);
+        var summary = HealthSummary.Of(others, null);
+        Assert.Equal((Weight.Bad, "n3 has left the cluster."), (summary.Weight, summary.Sentence));
+        Assert.Empty(summary.Findings);
     }
 
     [Fact]
     public void Too_few_members_are_too_few_copies()
     {
-        var verdict = Verdict.Of(Cluster(Up("n1")) with { Copies = 1, R = 1, W = 1 }, Settled);
-        Assert.Equal("Each key has 1 of 3 copies, because the cluster has 1 member. Add more nodes.", Assert.Single(verdict.Findings).Text);
+        var summary = HealthSummary.Of(Cluster(Up("n1")) with { Copies = 1, R = 1, W = 1 }, Settled);
+        Assert.Equal("Each key has 1 of 3 copies, because the cluster has 1 member. Add more nodes.", Assert.Single(summary.Findings).Text);
     }
 
     private static NodeStatus Says { get; } =

@@ -22,16 +22,16 @@ internal enum Weight
 internal sealed record Finding(Weight Weight, string Text, string Page);
 
 /// <summary>The health of the cluster in a sentence, with the findings that explain it, the worst first.</summary>
-internal sealed record Verdict(Weight Weight, string Sentence, IReadOnlyList<Finding> Findings)
+internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyList<Finding> Findings)
 {
     private const double FreeLeast = 0.1; // the share of a disk below which it counts as nearly full
 
     /// <summary>Judges the cluster by the reports of its members. <paramref name="moves"/> is null if unknown.</summary>
-    public static Verdict Of(ClusterStatus status, MovesReport? moves)
+    public static HealthSummary Of(ClusterStatus status, MovesReport? moves)
     {
         if (status.Members.All(static member => member.Node is null))
         {
-            return new Verdict(Weight.Bad, status.Summary, []); // this node is not, or not yet, a member of the cluster, and has asked no other node
+            return new HealthSummary(Weight.Bad, status.Summary, []); // this node is not, or not yet, a member of the cluster, and has asked no other node
         }
 
         var findings = new List<Finding>();
@@ -132,7 +132,7 @@ internal sealed record Verdict(Weight Weight, string Sentence, IReadOnlyList<Fin
             Weight.Warning => "Clients are served, but something needs attention.",
             _ => "Some requests may fail.",
         };
-        return new Verdict(weight, sentence, findings);
+        return new HealthSummary(weight, sentence, findings);
     }
 
     private static void Judge(string id, NodeStatus node, List<Finding> findings)

@@ -9,7 +9,7 @@ namespace Toystore.Node.Membership;
 /// <param name="By">The member that reported the state; none for a node that is alive or has left.</param>
 /// <param name="Since">The time when this node learned of the state (<see cref="TimeProvider.GetTimestamp"/>).</param>
 /// <param name="Problem">The state in a sentence; null for a node that is alive.</param>
-internal sealed record Verdict(MemberState State, Incarnation Incarnation, NodeId By, long Since, string? Problem)
+internal sealed record MemberVerdict(MemberState State, Incarnation Incarnation, NodeId By, long Since, string? Problem)
 {
     /// <summary>Returns a sentence about a member that is not alive; null for one that is.</summary>
     public static string? ProblemOf(NodeId node, MemberState state, NodeId by) =>
