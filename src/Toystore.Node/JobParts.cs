@@ -71,13 +71,14 @@ internal sealed class JobParts
             Ahead = seams.BallotsAhead,
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
-        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader));
+        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader)) { Reader = coordinator.Reader };
         VoteUpkeep = new VoteUpkeep(copies.Votes, Commands.RecoverAsync, seams.Time);
         VoteRefill = new VoteRefill(Voting, isReady);
         copies.Replica.Applied += Follow;
         if (seams.Meter is { } meter)
         {
             Voting.Metrics.Publish(meter, () => Leader.Borrowed);
+            Commands.PublishWaits(meter);
         }
     }
 

@@ -93,7 +93,7 @@ public sealed partial class ToystoreNode
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var reply = await commands.WaitAsync(request, Task.WhenAny(Task.Delay(KeyCommand.WaitMax, _time, ending.Token)));
+        var reply = await commands.WaitAsync(request, Task.Delay(KeyCommand.WaitMax, _time, ending.Token));
         ending.Cancel();
         return reply is Reply.NullArray && cancellationToken.IsCancellationRequested
             ? throw new OperationCanceledException(cancellationToken)

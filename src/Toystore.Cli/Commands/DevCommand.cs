@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Toystore.Cli.Dev;
 using Toystore.Cli.Serve;
+using Toystore.Node;
 using Toystore.Storage;
 
 namespace Toystore.Cli.Commands;
@@ -39,6 +40,11 @@ internal static class DevCommand
             "fsync",
             "os"
         );
+        var requestTimeout = new Option<string?>("--request-timeout")
+        {
+            Description = NodeSetting.RequestTimeout.Description,
+            HelpName = NodeSetting.RequestTimeout.Form,
+        };
         var portOffset = new Option<int?>("--port-offset")
         {
             Description = "Add this to all port numbers. [default: 0]",
@@ -58,6 +64,7 @@ internal static class DevCommand
             r,
             w,
             durability,
+            requestTimeout,
             portOffset,
             fresh,
             noColor,
@@ -89,7 +96,18 @@ internal static class DevCommand
                 parsed.GetValue(durability),
                 parsed.GetValue(portOffset)
             );
+            var timeout = parsed.GetValue(requestTimeout);
+            if (timeout is not null && !NodeSetting.RequestTimeout.TrySet(new ToystoreOptions(), timeout))
+            {
+                throw new UsageException($"--request-timeout is \"{timeout}\"{NodeSetting.RequestTimeout.Rule}");
+            }
+
             var cluster = Prepare(terminal, layout, wanted, parsed.GetValue(fresh));
+            if (timeout is not null)
+            {
+                DevCluster.WriteSetting(layout.ClusterFile, "requestTimeout", timeout);
+            }
+
             foreach (var (member, port) in cluster.Members.SelectMany(member => cluster.PortsOf(member).Select(port => (member, port))))
             {
                 if (!Ports.IsFree(port))

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Toystore.Storage;
 
@@ -117,10 +118,18 @@ internal sealed record DevCluster(
     }
 
     /// <summary>
-    /// Saves the added nodes. They have a file of their own, because the cluster's file keeps the founding members and never changes.
+    /// Saves the added nodes. They have a file of their own, because the cluster's file lists only the founding members.
     /// </summary>
     public static void WriteAdded(string file, IEnumerable<DevMember> members) =>
         DurableFile.Write(AddedFile(file), JsonSerializer.Serialize(members.Where(member => member.Joins is not null), Options));
+
+    /// <summary>Changes one setting in the cluster's file, and keeps any that the user has added.</summary>
+    public static void WriteSetting(string file, string name, string value)
+    {
+        var settings = JsonNode.Parse(File.ReadAllText(file))!;
+        settings[name] = value;
+        DurableFile.Write(file, settings.ToJsonString(Options) + "\n");
+    }
 
     /// <summary>Returns the path of the file for added nodes.</summary>
     public static string AddedFile(string file) => Path.Combine(Path.GetDirectoryName(file)!, "added.json");

@@ -19,6 +19,24 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
 {
     private const int Mebi = 20;
 
+    /// <summary>The setting for <see cref="ToystoreOptions.Timeout"/>. <c>--timeout</c> is the command line's own, as a client.</summary>
+    public static readonly NodeSetting RequestTimeout = new(
+        "request-timeout",
+        "DURATION",
+        "How long a request may take once it has begun, unless it names a timeout itself. [default: 2s]",
+        ": it must be a duration from 1ms to 60s, like 500ms or 5s.",
+        (options, text) =>
+        {
+            var isValid = Durations.TryParse(text, out var timeout) && timeout.TotalMilliseconds is >= 1 and <= 60_000;
+            if (isValid)
+            {
+                options.Timeout = timeout;
+            }
+
+            return isValid;
+        }
+    );
+
     /// <summary>All such settings, in the order of <c>--help</c>.</summary>
     public static readonly IReadOnlyList<NodeSetting> All =
     [
@@ -28,6 +46,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             ["fsync", "os"],
             (options, choice) => options.Durability = choice == 1 ? WriteDurability.Os : WriteDurability.Fsync
         ),
+        RequestTimeout,
         OneOf(
             "stale-reads",
             "If a read cannot get R answers, answer it from the reachable owners, although the answer may be stale. [default: off]",

@@ -64,8 +64,8 @@ internal sealed class BlockedClients(
         }
     }
 
-    // Returns no keys if a word is no valid key: the command then never finds nothing, but has an element or an error.
-    private static (List<Key> Keys, string? Group) AwaitedBy(Job job)
+    /// <summary>Returns the keys and the consumer group that a job waits for; no keys if it has a reply or an error at once.</summary>
+    public static (List<Key> Keys, string? Group) AwaitedBy(Job job)
     {
         var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
         var awaited = command.FindAwaited?.Invoke(request);

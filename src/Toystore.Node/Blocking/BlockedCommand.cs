@@ -125,7 +125,7 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
             if (reply is Reply.Null or Reply.NullArray)
             {
                 Volatile.Write(ref _foundNothingAt, time.GetTimestamp());
-                return true;
+                return !abandoned.IsCompleted; // a run that was dropped says nothing about the key
             }
 
             _reply.TrySetResult(reply);

@@ -38,6 +38,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
     public ClientState? Client { get; set; }
 
+    /// <summary>For a blocking pop, the test whether its client has left. It is then not sent, and replies with a null.</summary>
+    public Func<bool>? IsAbandoned { get; init; }
+
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;
 

@@ -37,6 +37,9 @@ internal sealed record CoordinationParts(
     /// <summary>This node's ability to lead.</summary>
     public required LeaderFitness Fitness { get; init; }
 
+    /// <summary>The limit on the calls to leaders that are under way.</summary>
+    public WorkWindow Window { get; } = new(Limits.Timeout, Time);
+
     /// <summary>The writes that other nodes have forwarded to this one.</summary>
     public Handover Handover { get; } = new();
 

@@ -17,6 +17,9 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     // The part of its timeout for which a read waits for a quorum if it may be answered without one. Silent owners would take all of it.
     private const double QuorumShare = 0.75;
 
+    // Further conditional writes of a slot queue at its leader, so that one slot cannot fill the WorkWindow.
+    private const int PlacesOfSlotMax = 4;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
@@ -26,6 +29,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private static readonly ReadOptions DefaultRead = new();
     private static readonly WriteOptions DefaultWrite = new();
     private static readonly ListOptions DefaultList = new();
+    private readonly int[] _windowedWrites = new int[Slot.Count]; // the conditional writes under way, by slot
     private int _underway;
 
     /// <inheritdoc/>
@@ -186,8 +190,21 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             );
         }
 
+        // A caller that names a timeout wants its answer by then.
+        var windowed = options is { DependsOnValue: true, Timeout: null } ? Slot.Of(key) : default(Slot?);
+        var place = default(WorkWindow.Place);
+        var hasSucceeded = false;
         try
         {
+            if (windowed is { } slot && Interlocked.Increment(ref _windowedWrites[slot.Index]) <= PlacesOfSlotMax)
+            {
+                place = await parts.Window.EnterAsync(WorkWindow.LaneOf(parts.Cluster.Now, slot));
+                if (!place.IsGranted)
+                {
+                    return request.End(new WriteOutcome.NotDone(NotDoneReason.Overloaded, "The write timed out behind other requests."));
+                }
+            }
+
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
             var outcome = IsInDoubt ? Refusals.Transient(InDoubt) : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
             while (outcome is null)
@@ -198,6 +215,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                     : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
             }
 
+            hasSucceeded = outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
             return request.End(outcome);
         }
         catch (Exception mistake)
@@ -207,6 +225,12 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         }
         finally
         {
+            if (windowed is { } slot)
+            {
+                Interlocked.Decrement(ref _windowedWrites[slot.Index]);
+            }
+
+            parts.Window.Leave(place, hasSucceeded);
             Leave();
         }
     }

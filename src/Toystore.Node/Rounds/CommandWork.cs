@@ -32,10 +32,16 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
 
     private TimeProvider Time => parts.Coordination.Time;
 
-    /// <summary>Adds a request before the work has begun. Returns false if it has too many.</summary>
+    /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
     {
         if (_requests.Count == RequestsMax)
+        {
+            return false;
+        }
+
+        // Work has the deadline of its most urgent request, which would cut a large change short.
+        if (_requests is [var first, ..] && LargeChange.HasTime(first.Deadline, Time) != LargeChange.HasTime(request.Deadline, Time))
         {
             return false;
         }

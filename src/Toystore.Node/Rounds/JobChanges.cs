@@ -30,6 +30,7 @@ internal sealed class JobChanges(
     private const int RecordsMax = 10_000;
     private const int SetBytesMax = 32 << 20;
     private const int ChangedBytesMax = 32 << 20;
+    private const long BytesOfRecord = 4000; // for timeouts: a slow node takes as long for a record as for so many bytes
 
     private static readonly WriteOptions Options = new() { OmitsContext = true };
     private static readonly WriteOutcome NothingToStore = new WriteOutcome.Done(default, 0, default);
@@ -89,6 +90,13 @@ internal sealed class JobChanges(
                 Keys.UndoTo(before);
                 return false;
             }
+        }
+
+        if (LargeChange.LacksTime(job, Keys, before, request.Deadline, Time))
+        {
+            Keys.UndoTo(before);
+            Keep(request, job, LargeChange.NeedsTime, before);
+            return false;
         }
 
         // Nothing is popped for a reply that cannot be sent.
@@ -259,7 +267,7 @@ internal sealed class JobChanges(
             writes[index] = planned.Write;
         }
 
-        var storeBy = Deadline.After(Parts.Coordination.Limits.TimeoutOf(bytes + (500L * count)), Time);
+        var storeBy = Deadline.After(Parts.Coordination.Limits.TimeoutOf(bytes + (BytesOfRecord * count)), Time);
         return new WriteSet(places, writes, Options)
         {
             IsAtomic = _isAtomic,

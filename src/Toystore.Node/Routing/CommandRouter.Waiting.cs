@@ -1,12 +1,15 @@
 using Toystore.Commands;
 using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node.Routing;
 
 /// <content>Blocking commands, at the node of their client.</content>
 internal sealed partial class CommandRouter
 {
+    private static readonly TimeSpan HalfCloseWithin = TimeSpan.FromMilliseconds(250); // a client that closes later has given up
+
     private readonly BlockedClients _blocked = new(
         jobs.RunBesideAsync,
         jobs.HasSilentLeader,
@@ -14,19 +17,25 @@ internal sealed partial class CommandRouter
         parts.Time
     );
 
+    /// <summary>The reader of records, which tells when a key was last written.</summary>
+    public required QuorumReader Reader { get; init; }
+
     /// <summary>
     /// Runs a command that may wait (<see cref="StoreCommand.WaitsFor"/>) until it has a reply or its time is up. <paramref name="ended"/>
     /// completes if the client has left, or has to be answered now. <paramref name="noteRunning"/> is called with true before each run,
-    /// and with false after one that has found nothing.
+    /// and with false after one that has found nothing. <paramref name="findClosed"/> returns null until the client has closed its
+    /// sending side; <paramref name="ended"/> has to follow.
     /// </summary>
     public async ValueTask<Reply> WaitAsync(
         Words request,
         Task ended,
         bool refusesStale = false,
         Footprint? footprint = null,
-        Action<bool>? noteRunning = null
+        Action<bool>? noteRunning = null,
+        Func<ClosedClient?>? findClosed = null
     )
     {
+        var arrivedAt = parts.Time.GetUtcNow();
         var command = Job.CommandOf(request);
         TimeSpan? timeout;
         try
@@ -41,13 +50,71 @@ internal sealed partial class CommandRouter
 
         var job = new Job([request.Kept()]) { RefusesStale = refusesStale, Footprint = footprint };
         var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
+        var probe = timeout is not null && job.IsWrite ? ProbeOf(job) : null;
+        footprint?.IsKnown = true; // it may never be sent, and then uses no key
+        var endedAt = findClosed is null ? null : TimeOfEndAsync();
         var runs = 0; // only the first is a request of the client
         return timeout is null ? await RunOnceAsync() : await _blocked.WaitAsync(job, RunOnceAsync, deadline, ended);
 
+        bool HasLeft() => ended.IsCompleted || findClosed?.Invoke() is not null;
+
         async ValueTask<Reply> RunOnceAsync()
         {
+            var isFirst = runs++ == 0;
+            var observed = isFirst ? Begin(job, name: null) : default;
+            try
+            {
+                return observed.End(await (probe is null ? SendAsync(job) : TakeAsync(probe, isFirst)));
+            }
+            catch (Exception mistake)
+            {
+                observed.End(mistake);
+                throw;
+            }
+        }
+
+        async ValueTask<Reply> TakeAsync(ElementProbe elements, bool isFirst)
+        {
+            if (!elements.HasElementsHere && !Leaving.IsClosed && await elements.FindsNothingAsync())
+            {
+                await (isFirst ? elements.CreateConsumerAsync() : Task.CompletedTask);
+                return Reply.NullArray.Instance;
+            }
+
+            var reply = HasLeft() ? Reply.NullArray.Instance : await SendAsync(job with { IsAbandoned = HasLeft });
+            if (reply is not (Reply.Null or Reply.NullArray) || !HasLeft())
+            {
+                return reply;
+            }
+
+            await Task.WhenAny(ended);
+            return isFirst && await WasThereOnArrivalAsync(elements) ? await SendAsync(job) : reply;
+        }
+
+        // A client may send a command, close its sending side, and read the reply. It gets an element that was there before.
+        async Task<bool> WasThereOnArrivalAsync(ElementProbe elements)
+        {
+            if (findClosed?.Invoke() is not { IsGone: false } client || await endedAt! - arrivedAt > HalfCloseWithin)
+            {
+                return false;
+            }
+
+            var closedAt = parts.Time.GetUtcNow() - client.SilentFor;
+            return !await elements.FindsNothingAsync()
+                && (client.FollowsOwnWrite || await elements.AreUnchangedSinceAsync(closedAt < arrivedAt ? closedAt : arrivedAt, Reader));
+        }
+
+        async Task<DateTimeOffset> TimeOfEndAsync()
+        {
+            await ended;
+            return parts.Time.GetUtcNow();
+        }
+
+        async ValueTask<Reply> SendAsync(Job sent)
+        {
+            footprint?.Clear();
             noteRunning?.Invoke(true);
-            var reply = await RunAsync(job, isRequest: runs++ == 0);
+            var reply = await RunAsync(sent, isRequest: false);
             if (reply is Reply.Null or Reply.NullArray)
             {
                 noteRunning?.Invoke(false);
@@ -55,5 +122,19 @@ internal sealed partial class CommandRouter
 
             return reply;
         }
+    }
+
+    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), parts);
+
+    // A blocking command for several slots takes a step for each key, and some of these keys may be empty.
+    private async Task<bool> TrySkipEmptyAsync(Job step)
+    {
+        if (!step.IsWrite || ProbeOf(step) is not { HasElementsHere: false } probe || !await probe.FindsNothingAsync())
+        {
+            return false;
+        }
+
+        await probe.CreateConsumerAsync();
+        return true;
     }
 }

@@ -175,7 +175,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
             if (command.AcrossSlotsAsync is { } run)
             {
-                return await run(new Admitted(this, refusesStale: !job.MayBeStale), request);
+                return await run(new Admitted(this, refusesStale: !job.MayBeStale, job.MaySpanSlots ? null : job.IsAbandoned), request);
             }
 
             slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
@@ -232,14 +232,17 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         }
     }
 
-    // Runs the steps of a command that has been let in. Overload must not refuse the one that puts an item back.
-    private sealed class Admitted(CommandRouter commands, bool refusesStale) : ICommandRunner
+    // Runs the steps of a command that has been let in. Neither overload nor a client that leaves may stop a move halfway.
+    private sealed class Admitted(CommandRouter commands, bool refusesStale, Func<bool>? isAbandoned) : ICommandRunner
     {
         public async ValueTask<Reply> RunAsync(Words request)
         {
             try
             {
-                return commands.Unmarked(await commands.RouteAsync(new Job([request.Kept()]) { RefusesStale = refusesStale }));
+                var step = new Job([request.Kept()]) { RefusesStale = refusesStale, IsAbandoned = isAbandoned };
+                return isAbandoned is not null && await commands.TrySkipEmptyAsync(step)
+                    ? Reply.NullArray.Instance
+                    : commands.Unmarked(await commands.RouteAsync(step));
             }
             catch (CommandException wrong)
             {

@@ -80,10 +80,20 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private async Unawaited SendAllAsync(Slot? slot, SlotQueue queue, bool isPoll = false)
     {
         await SocketLoop.EndOfRound; // the slot's other jobs that have arrived with this one join meanwhile
+        queue.Begin(isOfHub: slot is null);
         while (TakeArrived(slot?.Index ?? OfHub, queue))
         {
+            // If no place is granted, the wait is not excused, and the jobs that have waited are late.
+            var place = isPoll ? default : await parts.Window.EnterAsync(WorkWindow.LaneOf(parts.Cluster.Now, slot));
+            if (place.GrantedAt > place.AskedAt)
+            {
+                TakeArrived(slot?.Index ?? OfHub, queue);
+                queue.Excuse(place.GrantedAt - place.AskedAt);
+            }
+
             if (queue.NextBatch(parts.Time) is not { Length: > 0 } jobs)
             {
+                parts.Window.Leave(place, hasSucceeded: false);
                 await queue.PauseAsync(parts.Time);
                 continue;
             }
@@ -91,8 +101,7 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             try
             {
                 Activity.Current = queue.Span;
-                var deadline = Deadline.After(parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes), parts.Time);
-                var sending = SendAsync(slot, jobs, deadline, isPoll);
+                var sending = SendBatchAsync(slot, queue, jobs, place, isPoll);
                 if (slot is null)
                 {
                     await queue.AnswerUnlessSlowAsync(sending.AsTask(), parts.Time, parts.Wheel);
@@ -106,6 +115,40 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             {
                 queue.Fail(problem); // it costs this batch, and not the slot
             }
+        }
+    }
+
+    // Sends the queue's last batch, and tells the queue and the window how it went.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<IReadOnlyList<Reply>> SendBatchAsync(
+        Slot? slot,
+        SlotQueue queue,
+        Job[] jobs,
+        WorkWindow.Place place,
+        bool isPoll
+    )
+    {
+        var began = parts.Time.GetTimestamp();
+        var timeout = queue.IsLarge ? LargeChange.Timeout : parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes);
+        var deadline = Deadline.After(timeout, parts.Time);
+        var hasSucceeded = false;
+        try
+        {
+            var replies = await SendAsync(slot, jobs, deadline, isPoll);
+            var now = parts.Time.GetTimestamp();
+            var hasFailed = replies is [] or [Reply.Error { Cause: not (null or ErrorCause.WrongType) }, ..];
+            hasSucceeded = !hasFailed && now < deadline.Timestamp;
+            if (hasSucceeded)
+            {
+                queue.Excuse(now - began);
+                queue.Resize(jobs.Length, parts.Time.GetElapsedTime(began, now) / timeout);
+            }
+
+            return replies;
+        }
+        finally
+        {
+            parts.Window.Leave(place, hasSucceeded);
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class LeaveGate(Func<ClusterSnapshot> cluster)
     private int _jobs;
     private bool _refusesJobs;
 
+    /// <summary>True if jobs that write are refused.</summary>
+    public bool IsClosed => RefusalIf(Volatile.Read(ref _refusesJobs)) is not null;
+
     /// <summary>Counts a job until <see cref="EndJob"/>, or returns the error that refuses it.</summary>
     public Reply.Error? BeginJob()
     {

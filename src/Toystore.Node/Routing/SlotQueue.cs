@@ -14,7 +14,6 @@ namespace Toystore.Node.Routing;
 /// </summary>
 internal sealed partial class SlotQueue
 {
-    private const int BatchJobsMax = 256;
     private const int BatchBytesMax = 4 << 20;
     private static readonly TimeSpan HoldMin = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan HoldMax = TimeSpan.FromMilliseconds(50);
@@ -49,12 +48,16 @@ internal sealed partial class SlotQueue
     /// <summary>The first span of a sampled job in the last batch; null if there is none.</summary>
     public Activity? Span { get; private set; }
 
+    /// <summary>True if the last batch is one <see cref="LargeChange"/>.</summary>
+    public bool IsLarge => _batch is [{ IsLarge: true }];
+
     /// <summary>Returns the next jobs to send; none if all are held. Refuses those that are late or too large.</summary>
     public Job[] NextBatch(TimeProvider time)
     {
         var now = time.GetTimestamp();
         (Bytes, Span, _heldClients, _heldKeys) = (0, null, null, null);
         var blocked = CollectSlowBatches(time);
+        ExtendDeadlines(now, time);
         foreach (var pending in Waiting)
         {
             if (pending.IsInSlowBatch)
@@ -77,7 +80,7 @@ internal sealed partial class SlotQueue
             {
                 NoteHeld(pending, time);
             }
-            else if (_batch.Count == 0 || (_batch.Count < BatchJobsMax && Bytes + bytes < BatchBytesMax))
+            else if (_batch.Count == 0 || (!IsLarge && !pending.IsLarge && _batch.Count < _jobsMax && Bytes + bytes < BatchBytesMax))
             {
                 _batch.Add(pending);
                 (Bytes, Span) = (Bytes + bytes, Span ?? pending.Span);
@@ -105,6 +108,11 @@ internal sealed partial class SlotQueue
         {
             if (index >= replies.Count)
             {
+                _batch[index].WaitLonger(time);
+            }
+            else if (replies[index] == LargeChange.NeedsTime && !_batch[index].IsLarge)
+            {
+                _batch[index].IsLarge = true;
                 _batch[index].WaitLonger(time);
             }
             else if (ReferenceEquals(replies[index], Again))
@@ -143,6 +151,7 @@ internal sealed partial class SlotQueue
         now >= pending.Deadline.Timestamp ? (pending.WaitsLonger ? Loading : Late)
         : bytes > JobCodec.BytesMax ? TooLarge
         : pending.Job is { Client.HasLeft: true, IsWrite: false } ? Abandoned
+        : pending.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
         : null;
 
     private void EndBatch()
@@ -214,6 +223,19 @@ internal sealed partial class SlotQueue
 
         /// <summary>True once it has its reply.</summary>
         public bool HasEnded { get; private set; }
+
+        /// <summary>True once the leader has said that the job is a <see cref="LargeChange"/>.</summary>
+        public bool IsLarge { get; set; }
+
+        /// <summary>Moves the deadline, at most to that of a new job. A job that is held itself gets no more time.</summary>
+        public void Extend(long ticks, long now, TimeProvider time)
+        {
+            var latest = now + (long)(patience.TotalSeconds * time.TimestampFrequency);
+            if (HeldUntil == long.MinValue && Deadline.Timestamp < latest)
+            {
+                Deadline = new Deadline(Math.Min(Deadline.Timestamp + ticks, latest));
+            }
+        }
 
         /// <summary>Gives it the time of a load, once.</summary>
         public void WaitLonger(TimeProvider time) =>

@@ -12,6 +12,9 @@ namespace Toystore.Node.Voting;
 /// </content>
 internal sealed partial class Leads
 {
+    private const int AheadSlotsMin = 8;
+    private const double AheadGrowthMax = 16;
+
     private readonly SlotDemand _ownDemand = new(parts.Ahead.Threshold, parts.Time);
     private readonly SlotDemand _hubDemand = new(parts.Ahead.Threshold, parts.Time);
     private int _isClaimingAhead;
@@ -32,23 +35,47 @@ internal sealed partial class Leads
         {
             Activity.Current = null;
             await Task.Yield(); // the job that has asked goes first
+            var size = Math.Min(AheadSlotsMin, parts.Ahead.SlotsAtOnce);
             var batches = parts
                 .Ahead.Slots.GroupBy(slot => FirstReachableOwner(cluster, slot))
                 .Where(ofOwner => asHub || ofOwner.Key == cluster.Self)
-                .SelectMany(ofOwner => ofOwner.Where(slot => IsWorthClaiming(cluster, slot, asHub)).Chunk(parts.Ahead.SlotsAtOnce));
+                .SelectMany(ofOwner => InBatches(ofOwner.Where(slot => IsWorthClaiming(cluster, slot, asHub)), () => size));
             foreach (var slots in batches)
             {
+                var began = parts.Time.GetTimestamp();
                 if (!MayClaimAhead(cluster) || !await (asHub ? TryBorrowAheadAsync(cluster, slots) : TryTakeAheadAsync(cluster, slots)))
                 {
                     return;
                 }
 
+                // Clients' writes wait behind a batch, so it should take only a sixteenth of their timeout.
+                var growth = Math.Min(AheadGrowthMax, parts.Coordination.Limits.Timeout / 16 / parts.Time.GetElapsedTime(began));
+                size = Math.Min(Math.Max(AheadSlotsMin, (int)(size * growth)), parts.Ahead.SlotsAtOnce);
                 await Task.Yield(); // this thread serves sockets too
             }
         }
         finally
         {
             Volatile.Write(ref _isClaimingAhead, 0);
+        }
+    }
+
+    private static IEnumerable<Slot[]> InBatches(IEnumerable<Slot> slots, Func<int> size)
+    {
+        var batch = new List<Slot>();
+        foreach (var slot in slots)
+        {
+            batch.Add(slot);
+            if (batch.Count >= size())
+            {
+                yield return [.. batch];
+                batch.Clear();
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return [.. batch];
         }
     }
 

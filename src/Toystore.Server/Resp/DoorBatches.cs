@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Requests;
+using Toystore.Node.Routing;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
@@ -9,6 +10,9 @@ namespace Toystore.Server.Resp;
 internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
 {
     private readonly SharedBatches _batches = new(node.BatchAfter, time);
+
+    /// <summary>The limit on pipelines; null while the node takes no requests.</summary>
+    public PipelineLimit? Pipelines => node.CommandsFor(writes: false, out _)?.Pipelines;
 
     /// <summary>Returns the batch for a read or a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
     public SharedBatches.Batch? Open(Key key, bool writes) =>

@@ -101,7 +101,8 @@ internal sealed class OwnerCommands(ToystoreNode? node)
                     Task.WhenAny(session.Ended, unblocking.Task),
                     refusesStale: session.R is not null,
                     tracked?.Footprint,
-                    tracked is null ? null : tracked.NoteRunning
+                    tracked is null ? null : tracked.NoteRunning,
+                    session.FindClosed
                 )
                 : problem!;
 

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Requests;
+using Toystore.Node.Routing;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
@@ -32,6 +33,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private readonly List<Entry> _entries = [];
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
     private int _deletes; // keys that are read in order to delete them
+    private PipelineLimit? _countedIn; // null unless the keys count as load
+    private int _countedKeys;
     private int _requestBytes;
     private int _awaitedBytes; // at most, of values that other nodes are asked for
 
@@ -95,6 +98,17 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return waits;
     }
 
+    /// <summary>Counts the keys so far as load of the node, until they have ended. A few keys are no pipeline, and cost no count.</summary>
+    public void CountAsLoad(DoorBatches batches)
+    {
+        if (Count >= PipelineLimit.BusyDepth && Count > _countedKeys)
+        {
+            _countedIn ??= batches.Pipelines;
+            _countedIn?.BeginBatched(Count - _countedKeys);
+            _countedKeys = _countedIn is null ? 0 : Count;
+        }
+    }
+
     /// <summary>Has the batches carried out, and completes when they have ended. <see cref="EndAsync"/> has to follow at once.</summary>
     public Task EndBatchesAsync()
     {
@@ -114,12 +128,21 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// <summary>Completes when <see cref="Replies"/> are there. <paramref name="batches"/>: see <see cref="EndBatchesAsync"/>.</summary>
     public async Task EndAsync(Task batches, RespSession session)
     {
-        await batches;
-        var areDone = AreDone;
-        Record(areDone, session.Stats);
-        if (!areDone)
+        try
         {
-            await ReplaceAsync(session);
+            await batches;
+            var areDone = AreDone;
+            Record(areDone, session.Stats);
+            if (!areDone)
+            {
+                await ReplaceAsync(session);
+            }
+        }
+        finally
+        {
+            _countedIn?.EndBatched(_countedKeys, time.GetElapsedTime(Began));
+            _countedIn = null;
+            _countedKeys = 0;
         }
 
         if (_deletes > 0)

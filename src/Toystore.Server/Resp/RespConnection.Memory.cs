@@ -21,19 +21,27 @@ internal sealed partial class RespConnection
     private static bool IsJob(Command? command) => command is { IsQueued: true } or { Name: "exec" };
 
     // Waits for earlier requests. If these wait for the client to read, it may have more to send first; and if they wait for elements, only
-    // the end of its bytes shows that it has left. So after a while its bytes are read ahead.
+    // the end of its bytes shows that it has left. So its bytes are read ahead: after a while in the first case, at once in the second.
     private async Task ReadAheadUntilAsync(Task earlier)
     {
+        var hasWaited = false;
         while (!earlier.IsCompleted)
         {
-            await earlier
-                .WaitAsync(ReadAheadAfter, time)
-                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-            while (!earlier.IsCompleted && (_isSending || session.Blocked is not null) && MayReadAhead())
+            while (!earlier.IsCompleted && ((hasWaited && _isSending) || session.Blocked is not null) && MayReadAhead())
             {
                 await Task.WhenAny(earlier, _input.ReadAhead());
                 CountUnfinished();
             }
+
+            if (session.Blocked is not null && !_input.CanReadAhead)
+            {
+                GiveUp(isGone: false); // TLS can end while its socket stays open
+            }
+
+            await earlier
+                .WaitAsync(ReadAheadAfter, time)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            hasWaited = true;
         }
 
         await earlier;

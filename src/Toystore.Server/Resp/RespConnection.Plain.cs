@@ -69,6 +69,7 @@ internal sealed partial class RespConnection
             return false;
         }
 
+        plain.CountAsLoad(batches!);
         var ofBatches = plain.EndBatchesAsync();
         var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;
         var ending = isFirst && !ofBatches.IsCompleted ? null : EndAsync(plain, ofBatches);

@@ -1,8 +1,10 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
+using Toystore.Node.Blocking;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
@@ -45,6 +47,9 @@ internal sealed partial class RespConnection(
     private int _queued; // replies in the queue; if 0, the reader of requests may write replies, unless the client has ever subscribed
     private long _begun; // the number of replies queued so far
     private long _next; // the number of the queued reply that is next, counted from 1
+    private long _endedAt; // when the client was found to send nothing more; 0 before
+    private bool _hasBlocked; // the bytes that are being parsed have had a blocking command
+    private bool _followsOwnWrite; // the last blocking command came behind a request of this client for one of its keys
     private bool _hasAnswered; // the reader of requests has written replies that are not sent yet
     private volatile bool _isLong; // the last value was long: reads then begin when their reply is next, so that a client that asks for many at once has one in memory
     private volatile bool _isSending; // replies are being sent to the client, which may not be reading
@@ -103,8 +108,26 @@ internal sealed partial class RespConnection(
     /// </summary>
     public void GiveUp(bool isGone)
     {
-        session.HasLeft |= isGone;
+        if (isGone)
+        {
+            session.HasLeft = true;
+        }
+
+        Interlocked.CompareExchange(ref _endedAt, time.GetTimestamp(), 0);
         _ended.TrySetResult();
+    }
+
+    /// <summary>Describes a client that has stopped sending; null while it may send more. Safe to call from any thread.</summary>
+    public ClosedClient? FindClosed(Socket? socket)
+    {
+        var byKernel = TcpState.ClosedFor(socket);
+        if (byKernel is null && !_ended.Task.IsCompleted)
+        {
+            return null;
+        }
+
+        GiveUp(isGone: false);
+        return new ClosedClient(byKernel ?? time.GetElapsedTime(Volatile.Read(ref _endedAt)), session.HasLeft, _followsOwnWrite);
     }
 
     /// <inheritdoc/>
@@ -120,6 +143,7 @@ internal sealed partial class RespConnection(
             }
 
             TakeOutput();
+            _hasBlocked = false;
             var unparsed = _input.Unparsed.Length;
             while (!session.IsEnding)
             {
@@ -130,6 +154,12 @@ internal sealed partial class RespConnection(
 
                 if (_reader.Read(ref _input.Unparsed, isStranger: !session.IsAdmitted) is { } request)
                 {
+                    if (MustPause())
+                    {
+                        await PauseAsync();
+                    }
+
+                    _depth++;
                     request.Database = session.Transaction?.Database ?? session.Database;
                     if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
                     {
@@ -183,6 +213,7 @@ internal sealed partial class RespConnection(
         var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
         if (command is not null)
         {
+            NoteOwnWrites(command, request);
             if (isAlone || _claims.Clashes(command, request, NeedsOwnRound(command)) || transaction?.Clashes(_claims, HasNoLoop) == true)
             {
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
@@ -278,6 +309,15 @@ internal sealed partial class RespConnection(
         if (isAlone && command is not null)
         {
             await RestAsync(isAlone: true);
+        }
+    }
+
+    private void NoteOwnWrites(Command command, RespRequest request)
+    {
+        if (command.Store?.WaitsFor is not null)
+        {
+            _followsOwnWrite = _hasBlocked || _claims.Clashes(command, request, isOutsideQueue: true);
+            _hasBlocked = true;
         }
     }
 

@@ -161,6 +161,7 @@ internal sealed class RespDoor : ConnectionHandler
             };
             using var backlog = session.Backlog = _backlogs.Open(session.Address, () => Abort(serving, connection));
             var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+            session.FindClosed = () => serving.FindClosed(socket);
             using var closed = connection.ConnectionClosed.Register(() => serving.GiveUp(isGone: socket is { Connected: false })); // a client that closed only its side stays connected
             using var stopping = connection
                 .Features.Get<IConnectionLifetimeNotificationFeature>()

@@ -2,6 +2,7 @@ using System.Net;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
+using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Publishing;
 using Toystore.Node.Routing;
@@ -139,6 +140,9 @@ internal sealed class RespSession(long id, Caller first) : ClientState
 
     /// <summary>The task that completes when the client sends nothing more, or the node stops.</summary>
     public Task Ended { get; set; } = Task.CompletedTask;
+
+    /// <summary>The function that describes the client once it has stopped sending, and returns null before.</summary>
+    public Func<ClosedClient?>? FindClosed { get; set; }
 
     /// <summary>
     /// The channels that the client listens to; null if it never did. Once there are any, one loop sends replies and messages alike.

@@ -27,6 +27,20 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void The_request_timeout_is_a_duration() =>
+        Assert.Equal(500, Read(File, [], ("id", "n1"), ("data", "/d"), ("request-timeout", "500ms")).Options().Timeout.TotalMilliseconds);
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("61s")]
+    [InlineData("soon")]
+    public void A_wrong_request_timeout_is_refused_with_its_range(string value)
+    {
+        var problem = Assert.Single(Problems(File, [], ("id", "n1"), ("data", "/d"), ("request-timeout", value)));
+        Assert.Contains("a duration from 1ms to 60s", problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_file_and_an_id_are_enough()
     {
         var settings = Read(File, [], ("id", "n2"), ("data", "/d/n2"));

@@ -31,6 +31,19 @@ public sealed class WaitingClientTests : SingleNodeTests
         Assert.Equal(":1; a", await AskAsync(other, "RPUSH list a; LPOP list"));
     }
 
+    [Fact]
+    public async Task A_wait_ends_with_the_bytes_of_its_client_even_if_the_socket_stays_open()
+    {
+        await using var other = Server.Connect();
+        await using (var client = Server.Connect())
+        {
+            await client.SendAsync("BLPOP list 0\r\nINCR n\r\n");
+            await UntilBlockedAsync(other, 1);
+        }
+
+        Assert.Equal(":1; a; 0", await AskAsync(other, "RPUSH list a; LPOP list; GET n"));
+    }
+
     [Theory]
     [InlineData("BLPOP empty 0", false)]
     [InlineData("BLPOP empty 0", true)]

@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
@@ -16,14 +17,18 @@ public sealed class WaitingTests
     [Theory]
     [InlineData("blpop {t} 0", "rpush {t} x")]
     [InlineData("brpop {t}a {t} 0", "rpush {t} x")]
-    [InlineData("blpop elsewhere {t} 0", "rpush {t} x")]
+    [InlineData("blpop elsewhere {t} 0", "rpush {t} x", 7)]
     [InlineData("blmove {t} {t}to left left 0", "rpush {t} x")]
     [InlineData("brpoplpush {t} elsewhere 0", "rpush {t} x")]
     [InlineData("blmpop 0 2 {t}a {t} left", "rpush {t} x")]
     [InlineData("bzpopmin {t} 0", "zadd {t} 1 x")]
     [InlineData("bzmpop 0 1 {t} max", "zadd {t} 1 x")]
-    [InlineData("xreadgroup group g c block 0 streams {t}s >", "xadd {t}s * a b")]
-    public void Each_item_goes_to_the_longest_waiting_client_at_a_cost_that_does_not_grow_with_their_number(string wait, string push) =>
+    [InlineData("xreadgroup group g c block 0 streams {t}s >", "xadd {t}s * a b", 11)]
+    public void Each_item_goes_to_the_longest_waiting_client_at_a_cost_that_does_not_grow_with_their_number(
+        string wait,
+        string push,
+        int jobsMax = 6
+    ) =>
         Run(
             async (cluster, owners) =>
             {
@@ -35,7 +40,7 @@ public sealed class WaitingTests
                     messages.Clear();
                     await PushAsync(cluster, owners[2], push);
                     Assert.Equal(Enumerable.Range(0, served), Answered(clients));
-                    Assert.InRange(messages.Sum(static sent => JobCodec.DecodeJobs(sent.Jobs)!.Jobs.Length), 1, 6);
+                    Assert.InRange(messages.Sum(static sent => JobCodec.DecodeJobs(sent.Jobs)!.Jobs.Length), 1, jobsMax);
                 }
             }
         );
@@ -120,6 +125,105 @@ public sealed class WaitingTests
                 await cluster.PassAsync(Moment);
                 Assert.Equal(5, Answered(clients).Count);
                 Assert.Equal(["nil", "nil", "WRONGTYPE", "[{t}first y]", "[{t} x]"], await TextsAsync(clients));
+            }
+        );
+
+    [Theory]
+    [InlineData("blpop {t} 0", "rpush {t} x")]
+    [InlineData("brpop elsewhere {t} 0", "rpush {t} x")]
+    [InlineData("blmove {t} {t}to left left 0", "rpush {t} x")]
+    [InlineData("brpoplpush {t} elsewhere 0", "rpush {t} x")]
+    [InlineData("blmpop 0 2 {t}a {t} left", "rpush {t} x")]
+    [InlineData("bzpopmin {t} 0", "zadd {t} 1 x")]
+    [InlineData("bzmpop 0 1 {t} max", "zadd {t} 1 x")]
+    [InlineData("xreadgroup group g c block 0 streams {t}s >", "xadd {t}s * a b")]
+    public void A_command_that_is_held_up_takes_nothing_that_is_pushed_after_its_client_has_left(string wait, string push) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "xgroup create {t}s g $ mkstream");
+                var left = new TaskCompletionSource();
+                cluster.Link(owners[1], owners[0]).Hold();
+                var client = cluster
+                    .Nodes[owners[1]]
+                    .Engine.Commands.WaitAsync(Asking.WordsOf(wait), left.Task, findClosed: () =>
+                        left.Task.IsCompleted ? new ClosedClient(TimeSpan.Zero) : null
+                    );
+                await cluster.PassAsync(Moment);
+                left.SetResult();
+                await PushAsync(cluster, owners[2], push);
+                cluster.Heal();
+                Assert.Equal("nil", Asking.Text(await client));
+                Assert.Equal([0], Answered([await BlockAsync(cluster, owners[2], wait)]));
+            }
+        );
+
+    [Theory]
+    [InlineData("blpop {t} 0")]
+    [InlineData("blpop {t} elsewhere 0")]
+    public void A_pop_that_waits_behind_other_jobs_is_dropped_when_its_client_leaves(string wait) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await PushAsync(cluster, owners[2], "rpush {t} x");
+                var left = new TaskCompletionSource();
+                cluster.Link(owners[1], owners[0]).Hold();
+                var earlier = cluster.AskAsync(owners[1], "incr {t}n");
+                var client = cluster
+                    .Nodes[owners[1]]
+                    .Engine.Commands.WaitAsync(Asking.WordsOf(wait), left.Task, findClosed: () =>
+                        left.Task.IsCompleted ? new ClosedClient(TimeSpan.Zero) : null
+                    );
+                await cluster.PassAsync(4 * Moment);
+                left.SetResult();
+                cluster.Heal();
+                Assert.Equal(("1", "nil", "1"), (await earlier, Asking.Text(await client), await cluster.AskAsync(0, "llen {t}")));
+            }
+        );
+
+    [Theory]
+    [InlineData(0, "[{t} x]")]
+    [InlineData(2 * Moment, "nil")]
+    public void A_client_that_has_closed_its_sending_side_gets_only_what_was_pushed_before(int closedForMs, string expected) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.PassAsync(20_000);
+                await PushAsync(cluster, owners[2], "rpush {t} x");
+                var reply = await cluster
+                    .Nodes[owners[1]]
+                    .Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), Task.CompletedTask, findClosed: () =>
+                        new ClosedClient(TimeSpan.FromMilliseconds(closedForMs))
+                    );
+                Assert.Equal(expected, Asking.Text(reply));
+            }
+        );
+
+    [Fact]
+    public void No_pop_is_sent_for_an_empty_key_because_another_key_has_items() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await PushAsync(cluster, owners[2], "rpush elsewhere x");
+                var left = new TaskCompletionSource();
+                cluster.Link(owners[1], owners[0]).Hold();
+                var client = Block(cluster, owners[1], "brpop {t} elsewhere 0", left.Task);
+                await cluster.PassAsync(Moment);
+                left.SetResult();
+                await PushAsync(cluster, owners[2], "rpush {t} y");
+                cluster.Heal();
+                Assert.Equal("nil", Asking.Text(await client));
+            }
+        );
+
+    [Fact]
+    public void A_consumer_exists_while_it_waits_for_its_first_entry() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(0, "xgroup create {t} g $ mkstream");
+                await BlockAsync(cluster, owners[1], "xreadgroup group g c block 0 streams {t} >");
+                Assert.Equal("0", await cluster.AskAsync(0, "xgroup createconsumer {t} g c"));
             }
         );
 

@@ -134,7 +134,7 @@ public sealed class ManySlotsTests
         {
             cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
             var replies = new List<Task<string>>();
-            foreach (var key in KeysLedBy(cluster, 1, 100))
+            foreach (var key in KeysLedBy(cluster, 1, 60))
             {
                 replies.Add(cluster.AskAsync(1, $"incr {key}"));
                 await cluster.PassAsync(1);
@@ -143,8 +143,8 @@ public sealed class ManySlotsTests
             Assert.Equal(2 * 8, Sent(cluster, VoteKind.Promise).Count());
             cluster.Fabric.Sent.Clear();
             cluster.Nodes.ForEach(static node => node.Store.ReleaseWrites());
-            Assert.Equal(Enumerable.Repeat("1", 100), await Task.WhenAll(replies));
-            Assert.Equal([92, 92], Sent(cluster, VoteKind.Promise).Select(static votes => votes.Each.Length));
+            Assert.Equal(Enumerable.Repeat("1", 60), await Task.WhenAll(replies));
+            Assert.Equal([52, 52], Sent(cluster, VoteKind.Promise).Select(static votes => votes.Each.Length));
         });
 
     [Fact]

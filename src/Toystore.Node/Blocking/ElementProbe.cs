@@ -1,0 +1,101 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
+using StreamOptions = Toystore.Commands.Streams.ReadOptions;
+
+namespace Toystore.Node.Blocking;
+
+/// <summary>
+/// Finds out with reads whether a blocking command has anything to take. A pop cannot be called back, and may be held up by an election or
+/// a hanging leader. If it were sent for an empty list, it could take an item that is pushed after its client has left.
+/// </summary>
+/// <param name="job">The job, of one blocking command that writes.</param>
+/// <param name="run">Runs another job.</param>
+/// <param name="parts">The parts of the node.</param>
+internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, CoordinationParts parts)
+{
+    private readonly (List<Key> Keys, string? Group) _awaited = BlockedClients.AwaitedBy(job);
+
+    private Words Request => job.Commands[0];
+
+    /// <summary>True if this node's own copy shows elements. A busy queue thus needs no read.</summary>
+    public bool HasElementsHere => _awaited.Group is null && _awaited.Keys.Exists(parts.Replica.HasHead);
+
+    /// <summary>True if the command would find nothing. False after any error, which is left to the command itself.</summary>
+    public async Task<bool> FindsNothingAsync()
+    {
+        var reads = _awaited.Group is null
+            ? _awaited.Keys.GroupBy(static key => Slot.Of(key)).Select(AreAbsentAsync)
+            : _awaited.Keys.Select(IsDeliveredAsync);
+        return _awaited.Keys.Count > 0 && !(await Task.WhenAll(reads)).Contains(false);
+    }
+
+    /// <summary>Creates the consumer of an <c>XREADGROUP</c>, which the command does even if it finds nothing.</summary>
+    public async Task CreateConsumerAsync()
+    {
+        if (_awaited.Group is null)
+        {
+            return;
+        }
+
+        var options = StreamOptions.Of(Request);
+        foreach (var key in options.Keys)
+        {
+            await RunAsync(Request.Derive("xgroup", "createconsumer", Request[key], Request[options.Group], Request[options.Group + 1]));
+        }
+    }
+
+    /// <summary>True if a quorum shows that none of the keys was written after a moment, by the clocks of their writers.</summary>
+    public async Task<bool> AreUnchangedSinceAsync(DateTimeOffset moment, QuorumReader reader)
+    {
+        var cluster = parts.Cluster.Now;
+        var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
+        foreach (var key in _awaited.Keys)
+        {
+            var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Reads;
+            var reading = await reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None);
+            if (reading.Container is not { } record || record.LastWrite?.Dot.Time.Physical.Milliseconds > moment.ToUnixTimeMilliseconds())
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static Reply? FieldOf(Reply.Map map, ReadOnlySpan<byte> name)
+    {
+        map.Deconstruct(out var items);
+        for (var index = 0; index + 1 < items.Count; index += 2)
+        {
+            if (Is(items[index], name))
+            {
+                return items[index + 1];
+            }
+        }
+
+        return null;
+    }
+
+    private static bool Is(Reply? reply, ReadOnlySpan<byte> text) => reply is Reply.Bulk(var bytes) && bytes.Span.SequenceEqual(text);
+
+    private async Task<bool> AreAbsentAsync(IEnumerable<Key> keys) =>
+        await RunAsync(Words.Of(["exists", .. keys.Cast<object>()])) is Reply.Integer(0);
+
+    private async Task<bool> IsDeliveredAsync(Key stream)
+    {
+        var options = StreamOptions.Of(Request);
+        var replies = await Task.WhenAll(
+            RunAsync(Words.Of("xinfo", "groups", stream)).AsTask(),
+            RunAsync(Words.Of("toy.lastid", stream)).AsTask()
+        );
+        return replies is [Reply.Array(var groups), Reply.Bulk(var lastId)]
+            && groups.OfType<Reply.Map>().FirstOrDefault(each => Is(FieldOf(each, "name"u8), Request.Word(options.Group))) is { } group
+            && Is(FieldOf(group, "last-delivered-id"u8), lastId.Span)
+            && (options.ClaimsAfterMs is null || FieldOf(group, "pending"u8) is Reply.Integer(0));
+    }
+
+    private ValueTask<Reply> RunAsync(Words request) => run(new Job([request.Kept()]) { IsStrict = true });
+}

@@ -1,0 +1,19 @@
+using System.Diagnostics.Metrics;
+
+namespace Toystore.Node.Routing;
+
+/// <content>The load of the node, as connections and operators see it.</content>
+internal sealed partial class CommandRouter
+{
+    /// <summary>The limit on the pipelines of this node's clients.</summary>
+    public PipelineLimit Pipelines { get; } = new(() => router.Underway, parts.Limits.RequestsMax, parts.Limits.Timeout, parts.Time);
+
+    /// <summary>Publishes the metric of waits; docs/operations/monitoring.md explains it.</summary>
+    public void PublishWaits(Meter meter) =>
+        meter.CreateObservableCounter(
+            "toystore.request.throttled",
+            () => parts.Window.Waits + Pipelines.Pauses,
+            "{wait}",
+            "Times that a pipeline or a call to a leader waited because the node had enough work."
+        );
+}

@@ -1,0 +1,43 @@
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Server.Resp;
+
+/// <summary>Pipelines at a node that has enough work.</summary>
+public sealed class BusyNodeTests
+{
+    [Theory]
+    [InlineData("INCR #", ":1", 20)]
+    [InlineData("SET # value", "+OK", 10_000)]
+    public async Task A_busy_node_pauses_pipelines_and_still_answers_other_clients(string request, string reply, int requestsMax)
+    {
+        const int Requests = 1500;
+        var store = new FaultyStore(new MemoryStore());
+        await using var node = await MemoryNodes.StartAloneAsync(store, "n", options => options.RequestsMax = requestsMax);
+        var server = new RespServer(store: node, node: node, time: TimeProvider.System);
+        var pipelines = node.CommandsFor(writes: false, out _)!.Pipelines;
+        await using var first = server.Connect();
+        await using var second = server.Connect();
+        await using var third = server.Connect();
+        await using var other = server.Connect();
+        RespClient[] clients = [first, second, third];
+        store.HoldWrites();
+        foreach (var (index, client) in clients.Index())
+        {
+            var keys = Enumerable.Range(index * Requests, Requests);
+            await client.SendAsync(string.Concat(keys.Select(key => request.Replace("#", $"{key}", StringComparison.Ordinal) + "\r\n")));
+        }
+
+        await RedisServer.UntilAsync("a pipeline is paused", () => Task.FromResult(pipelines.Pauses > 0));
+        Assert.Equal("+PONG", await other.AskAsync("PING"));
+        store.ReleaseWrites();
+        foreach (var client in clients)
+        {
+            for (var count = 0; count < Requests; count++)
+            {
+                Assert.Equal(reply, await client.ReplyAsync());
+            }
+        }
+    }
+}
