@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;

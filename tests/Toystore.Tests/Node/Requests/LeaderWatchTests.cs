@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
