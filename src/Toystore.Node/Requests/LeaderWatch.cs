@@ -134,14 +134,14 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
                 alertOthers(node);
             }
 
-            // A node that sends requests but answers none may be cut off one way. Other owners are asked, but its writes may still end.
+            // A node that sends requests but answers none may be cut off one way, so its requests only delay the failover.
             if (quiet >= UntilSilent || unanswered >= UntilHung)
             {
                 _isSilent = true;
                 EndCalls(ref _silent);
             }
 
-            if (quiet >= UntilHung)
+            if (unanswered >= UntilHung)
             {
                 (unanswered, quiet) = (TimeSpan.Zero, TimeSpan.Zero);
                 EndCalls(ref _hung);

@@ -30,20 +30,21 @@ public sealed class LeaderWatchTests
         );
 
     [Fact]
-    public void A_write_waits_for_a_leader_that_answers_no_ping_but_sends_requests() =>
+    public void A_leader_that_sends_requests_but_answers_none_is_given_up_later_and_within_two_seconds() =>
         Run(
             async (cluster, key) =>
             {
                 cluster.Link(4, 0).Hold();
+                var began = cluster.Time.GetTimestamp();
                 var increment = cluster.AskAsync(4, $"incr {key}");
-                for (var writes = 0; writes < 6; writes++)
+                while (!increment.IsCompleted)
                 {
-                    await cluster.PassAsync(300);
+                    await cluster.PassAsync(100);
                     await cluster.PutAsync(0, cluster.KeyOf(0, 3, 4), "v");
                 }
 
-                cluster.Heal();
-                Assert.Equal("2", await increment);
+                Assert.Equal("2", await cluster.AskAsync(4, $"incr {key}"));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 1.5, 2);
             }
         );
 
