@@ -40,8 +40,7 @@ internal sealed partial class Voter
                     : -1;
         }
 
-        var grouped = group.WriteAsync();
-        var merging = MergeOthers(request, chosen, joined);
+        var grouped = BeginWrites(request, chosen, group, joined, out var merging);
         await grouped;
         for (var index = 0; index < answers.Length; index++)
         {
@@ -78,10 +77,16 @@ internal sealed partial class Voter
         return group;
     }
 
-    // Begins the merges of the slots that are not in the group, with one write to the log. Returns null if there are none.
-    private Task<VoteVerdict>[]? MergeOthers(PeerRequest.Votes request, SlotProposal?[] chosen, int[] joined)
+    // Begins the merges of the slots that are not in the group, and then the group's write, which takes them along in its sync.
+    private ValueTask BeginWrites(
+        PeerRequest.Votes request,
+        SlotProposal?[] chosen,
+        Replica.Group group,
+        int[] joined,
+        out Task<VoteVerdict>[]? merging
+    )
     {
-        Task<VoteVerdict>[]? merging = null;
+        merging = null;
         using (GatheredWrites.Begin())
         {
             for (var index = 0; index < chosen.Length; index++)
@@ -95,9 +100,9 @@ internal sealed partial class Voter
                     );
                 }
             }
-        }
 
-        return merging;
+            return group.WriteAsync();
+        }
     }
 
     private async Task<VoteVerdict> MergeAsync(SlotQuestion question, SlotProposal proposal, Durability durability)
