@@ -7,7 +7,7 @@ namespace Toystore.Server.Resp;
 
 /// <summary>
 /// The keys that requests in progress read and write. The set is approximate: two keys may count as the same, but no key as two. Requests
-/// in the queue of their slot keep their order anyway, and need not wait for each other.
+/// in the same queue keep their order anyway, and need not wait for each other.
 /// </summary>
 internal sealed class Claims
 {
@@ -21,8 +21,15 @@ internal sealed class Claims
     {
         Read = 1,
         Written = 2,
-        ReadInQueue = 4,
-        WrittenInQueue = 8,
+        ReadInSlotQueue = 4,
+        WrittenInSlotQueue = 8,
+        ReadInHubQueue = 16,
+        WrittenInHubQueue = 32,
+        AnyRead = Read | ReadInSlotQueue | ReadInHubQueue,
+        AnyWrite = Written | WrittenInSlotQueue | WrittenInHubQueue,
+        OutsideQueues = Read | Written,
+        InSlotQueue = ReadInSlotQueue | WrittenInSlotQueue,
+        InHubQueue = ReadInHubQueue | WrittenInHubQueue,
     }
 
     /// <summary>True if a request in progress may begin later, on another thread, and look at the session then.</summary>
@@ -44,8 +51,12 @@ internal sealed class Claims
             return true;
         }
 
-        var clashing = command.Writes ? ~default(Use) : Use.Written | Use.WrittenInQueue;
-        clashing &= !isOutsideQueue && IsInQueue(command, request) ? Use.Read | Use.Written : clashing;
+        var clashing = command.Writes ? Use.AnyRead | Use.AnyWrite : Use.AnyWrite;
+        if (!isOutsideQueue && QueueOf(command, request) is not Use.OutsideQueues and var queue)
+        {
+            clashing &= ~queue;
+        }
+
         foreach (var key in command.KeysOf(request))
         {
             if ((_uses.GetValueOrDefault(SecretHash.Of(request.Word(key))) & clashing) != 0)
@@ -68,10 +79,8 @@ internal sealed class Claims
     {
         _hasWrites |= command.Writes;
         HasPostponed |= isPostponed;
-        var use =
-            !isPostponed && !isOutsideQueue && IsInQueue(command, request) ? (command.Writes ? Use.WrittenInQueue : Use.ReadInQueue)
-            : command.Writes ? Use.Written
-            : Use.Read;
+        var queue = isPostponed || isOutsideQueue ? Use.OutsideQueues : QueueOf(command, request);
+        var use = queue & (command.Writes ? Use.AnyWrite : Use.AnyRead);
         foreach (var key in command.KeysOf(request))
         {
             if (_uses.Count < KeysMax)
@@ -88,12 +97,12 @@ internal sealed class Claims
         (_hasWrites, HasPostponed) = (false, false);
     }
 
-    // A request with keys in several slots takes several steps, between which others could pass it.
-    private static bool IsInQueue(Command command, Words request)
+    // A script across slots goes straight to the hub. Any other such request may take several steps, between which others could pass it.
+    private static Use QueueOf(Command command, Words request)
     {
         if (!command.IsQueued)
         {
-            return false;
+            return Use.OutsideQueues;
         }
 
         var slot = default(Slot?);
@@ -101,10 +110,10 @@ internal sealed class Claims
         {
             if (Slot.Of(request.Word(key)) is var next && (slot ??= next) != next)
             {
-                return false;
+                return command.IsScript ? Use.InHubQueue : Use.OutsideQueues;
             }
         }
 
-        return true;
+        return Use.InSlotQueue;
     }
 }

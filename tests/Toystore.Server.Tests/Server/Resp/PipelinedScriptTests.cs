@@ -1,0 +1,43 @@
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Server.Resp;
+
+/// <summary>Scripts that one connection sends without waiting for replies, as a job queue's concurrent workers do.</summary>
+public sealed class PipelinedScriptTests
+{
+    private const int Scripts = 20;
+
+    [Theory]
+    [InlineData("{q}id", "{q}wait")]
+    [InlineData("id", "wait")]
+    public async Task Scripts_for_the_same_keys_share_their_rounds_and_keep_their_order(string counter, string list)
+    {
+        var store = new FaultyStore(new MemoryStore());
+        await using var node = await MemoryNodes.StartAloneAsync(store, "n");
+        var server = new RespServer(store: node, node: node, time: TimeProvider.System);
+        await using var client = server.Connect();
+        await using var observer = server.Connect();
+        var script = $"EVAL \"return redis.call('rpush', KEYS[2], redis.call('incr', KEYS[1]))\" 2 {counter} {list}\r\n";
+        var writesOfCounter = 0;
+        store.WhenAsked = batch =>
+            Interlocked.Add(ref writesOfCounter, batch.Changes.ToArray().Count(change => $"{change.Key.Key}" == counter));
+
+        store.HoldWrites();
+        await client.SendAsync(string.Concat(Enumerable.Repeat(script, Scripts)) + "ECHO taken\r\n");
+        await RedisServer.UntilAsync("all scripts have begun", async () =>
+            (await observer.AskAsync("CLIENT LIST")).Contains("cmd=echo", StringComparison.Ordinal)
+        );
+        await client.SendAsync($"LLEN {list}\r\nGET {counter}\r\n");
+        store.ReleaseWrites();
+
+        string[] replies = [.. Enumerable.Range(1, Scripts).Select(static length => $":{length}"), "taken", $":{Scripts}", $"{Scripts}"];
+        foreach (var reply in replies)
+        {
+            Assert.Equal(reply, await client.ReplyAsync());
+        }
+
+        Assert.InRange(writesOfCounter, 1, Scripts / 4);
+    }
+}
