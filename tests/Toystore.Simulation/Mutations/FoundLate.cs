@@ -57,6 +57,8 @@ internal static class FoundLate
         ["hint-gone-when-sent"] = 216,
         ["hint-removed-although-changed"] = 66,
         ["hint-replaces-hint"] = 395,
+        ["hub-takes-busy-slot"] = 25_000_016,
+        ["hub-trusts-one-owner"] = 25_000_044,
         ["incarnations-begin-anew"] = 80,
         ["incomplete-not-kept"] = 1131,
         ["last-write-below-higher"] = 64,
