@@ -43,6 +43,15 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     /// <summary>True if the next round has to read with a quorum, since this node's copies have differed from the others.</summary>
     public bool MustRead { get; set; }
 
+    /// <summary>The timestamp at which a quorum first confirmed the ballot to this process; the highest one until then.</summary>
+    public long FirstConfirmed { get; private set; } = long.MaxValue;
+
+    /// <summary>The timestamp at which a quorum last confirmed the ballot to this process; the lowest one until then.</summary>
+    public long LastConfirmed { get; private set; } = long.MinValue;
+
+    /// <summary>True once a quorum has confirmed the ballot to this process.</summary>
+    public bool WasConfirmed => LastConfirmed != long.MinValue;
+
     /// <summary>The slots of the open vote that has to be recovered, if it has several; otherwise none.</summary>
     public ProposedSlot[] SlotsToRecover => !IsRecovered && Found?.Open is { Name: > 0 } open ? open.Slots : [];
 
@@ -107,6 +116,13 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
 
         Number++;
         return true;
+    }
+
+    /// <summary>Notes that a quorum has just accepted the ballot.</summary>
+    public void Confirm(long timestamp)
+    {
+        FirstConfirmed = Math.Min(FirstConfirmed, timestamp);
+        LastConfirmed = timestamp;
     }
 
     /// <summary>Ends a proposal that a quorum has stored.</summary>

@@ -104,7 +104,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
             return IsUsable(known);
         }
 
-        if (!TryTake(slot) || !Queues.IsBorrowed(slot) || Parts.Leads.ReadyFor(Cluster, slot) is not { } lead)
+        if (!TryTake(slot) || Parts.Leads.ReadyAtHub(Cluster, slot) is not { } lead)
         {
             return false;
         }

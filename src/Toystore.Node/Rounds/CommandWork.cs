@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -29,6 +30,9 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     private readonly List<(Key Key, DigestRead Read)> _reads = new(1);
     private readonly List<UncommittedReply> _uncommitted = [];
     private RoundState _round;
+
+    /// <inheritdoc/>
+    public override bool MayGoToOwners => _requests.TrueForAll(static request => request.Role != LeaderRole.Borrower);
 
     private TimeProvider Time => parts.Coordination.Time;
 

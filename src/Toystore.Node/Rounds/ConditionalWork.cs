@@ -38,6 +38,9 @@ internal sealed class ConditionalWork(
     private int ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;
 
     /// <inheritdoc/>
+    public override bool MayGoToOwners => Role != LeaderRole.Borrower;
+
+    /// <inheritdoc/>
     public override LeadNeed TakeNeed() => LeadNeed.Ballot;
 
     /// <inheritdoc/>

@@ -24,6 +24,11 @@ internal sealed partial class Round
             borrowing = null;
         all.RemoveAll(work =>
         {
+            if (work is { IsAtHub: true, MayGoToOwners: true })
+            {
+                parts.Leads.ReturnIfStale(_cluster, work.Slot);
+            }
+
             work.Claim = parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
             if (work.IsAtHub)
             {
@@ -74,8 +79,7 @@ internal sealed partial class Round
         List<Slot>? lacking = null;
         foreach (var slot in work.SlotsToBorrow())
         {
-            var isReady = work.Queues!.IsBorrowed(slot) && parts.Leads.ReadyFor(_cluster, slot) is not null;
-            if (!isReady && work.Queues.TryTake(work, slot))
+            if (parts.Leads.ReadyAtHub(_cluster, slot) is null && work.Queues!.TryTake(work, slot))
             {
                 (lacking ??= []).Add(slot);
             }

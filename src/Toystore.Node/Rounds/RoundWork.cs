@@ -49,6 +49,9 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
     public Authority Authority { get; set; } = null!;
 
+    /// <summary>True if it has requests, and none of them has asked this node to borrow slots.</summary>
+    public virtual bool MayGoToOwners => false;
+
     /// <summary>Returns what it needs before it reads, at an owner in a cluster with ballots. Ask once for each round.</summary>
     public virtual LeadNeed TakeNeed() => LeadNeed.None;
 

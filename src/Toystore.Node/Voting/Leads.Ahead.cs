@@ -102,6 +102,7 @@ internal sealed partial class Leads
 
     private bool MayClaimAhead(ClusterSnapshot cluster) =>
         ReferenceEquals(cluster, parts.Coordination.Cluster.Now)
+        && !IsLeaving(cluster)
         && parts.Coordination is { IsClosed: false, Handover.IsClosed: false, Fitness.IsSound: true };
 
     // Skips the slots that are in a round, since that may hold an election of its own. Returns false if a slot was refused.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
@@ -12,7 +13,39 @@ internal sealed partial class Leads
 {
     private const int LoanRoundsMax = 3;
 
+    private readonly ConcurrentDictionary<Slot, bool> _borrowing = new(); // the slots of the one attempt that is under way
+
+    /// <summary>Returns the lead under which the hub may use a slot now; null if there is none, or too few owners can vote.</summary>
+    public SlotLead? ReadyAtHub(ClusterSnapshot cluster, Slot slot) =>
+        queues.IsBorrowed(slot) && ReadyFor(cluster, slot) is { } lead && parts.TooFew(cluster, slot) is null ? lead : null;
+
+    /// <summary>
+    /// Gives a slot back if it would need a new loan, or if this node is leaving. A slot stays while its loan is under way, since a
+    /// recovery may depend on it. Only for work that has the slot, and has not read its keys.
+    /// </summary>
+    public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
+    {
+        if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || ReadyFor(cluster, slot) is null) && !_borrowing.ContainsKey(slot))
+        {
+            Return(slot);
+        }
+    }
+
+    private static bool IsLeaving(ClusterSnapshot cluster) => Leadership.RankAsHub(cluster, cluster.Self).IsLeaving;
+
     private async Task<Dictionary<Slot, Claim>> BorrowAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
+    {
+        try
+        {
+            return await BorrowAndRecoverAsync(cluster, slots, deadline);
+        }
+        finally
+        {
+            _borrowing.Clear();
+        }
+    }
+
+    private async Task<Dictionary<Slot, Claim>> BorrowAndRecoverAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
         var claims = await GetLoansAsync(cluster, slots.ToDictionary(static slot => slot, static _ => default(SlotBallot)), deadline);
         for (var rounds = 0; rounds < LoanRoundsMax && NeededToRecover(cluster, slots) is { Count: > 0 } others; rounds++)
@@ -69,6 +102,11 @@ internal sealed partial class Leads
         Deadline deadline
     )
     {
+        foreach (var slot in above.Keys)
+        {
+            _borrowing[slot] = true;
+        }
+
         var claims = above.Keys.ToDictionary(static slot => slot, slot => new Claim(null, null, parts.TooFew(cluster, slot)));
         await Task.WhenAll(above.Keys.Where(slot => claims[slot] == default).ToList().Select(queues.BorrowAsync));
         foreach (var (slot, ballot) in above.Where(each => claims[each.Key] == default))

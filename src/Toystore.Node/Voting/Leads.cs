@@ -60,7 +60,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     public bool TakeWanted(Slot slot) => _wanted.ContainsKey(slot) && _wanted.TryRemove(slot, out _);
 
     /// <summary>Returns a proposer for proposals under this node's leads.</summary>
-    public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, SettleAsync);
+    public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, SettleAsync, EndIdleLeads);
 
     /// <summary>True if another node may lead a slot, so that operations that merge have to ask it before they run here.</summary>
     public bool MayBeLedElsewhere(ClusterSnapshot cluster, Slot slot) =>
@@ -151,6 +151,18 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             last.End();
             Invariant.Require(last.Ballot != lead?.Ballot, "a ballot is handed over only once (rule 7)");
             lead?.MustRead = last.MustRead;
+        }
+    }
+
+    // A rival that has taken one slot unasked may have taken them all. New ballots come in batches, but stale ones would fail one by one.
+    private void EndIdleLeads()
+    {
+        foreach (var lead in All)
+        {
+            if (lead is { HasEnded: false, IsRecovered: true, IsIdle: true } && !parts.IsConfirmedLately(lead))
+            {
+                lead.End();
+            }
         }
     }
 

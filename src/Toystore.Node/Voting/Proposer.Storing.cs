@@ -99,8 +99,10 @@ internal sealed partial class Proposer
 
     private void Finish(SlotCalls calls, Proposal proposal, WriteOutcome outcome)
     {
+        var now = parts.Time.GetTimestamp();
         foreach (var part in proposal.Parts)
         {
+            part.Lead.Confirm(now);
             if (proposal.IsVoted)
             {
                 Invariant.Require(!part.Lead.IsIdle, "a proposal occupies its slot until it is stored (rule 3)");

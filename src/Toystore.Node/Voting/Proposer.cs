@@ -16,7 +16,13 @@ namespace Toystore.Node.Voting;
 /// <param name="parts">The parts.</param>
 /// <param name="cluster">The topology of the proposals' ballots.</param>
 /// <param name="settle">Finds out what has become of a proposal that has failed after a vote may have been cast.</param>
-internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluster, Func<Proposal, Task<ProposalFate>> settle)
+/// <param name="deposed">Is called when a rival turns out to have taken one of this node's slots unasked.</param>
+internal sealed partial class Proposer(
+    VotingParts parts,
+    ClusterSnapshot cluster,
+    Func<Proposal, Task<ProposalFate>> settle,
+    Action deposed
+)
 {
     private readonly List<Proposal> _open = [];
     private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
@@ -189,8 +195,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         }
     }
 
-    // Returns the parts in which this node votes only after another owner has: its own digests prove nothing, and a recovery could choose
-    // a proposal on its vote alone.
+    // Returns the parts in which this node votes only after another owner has, since a recovery could choose a proposal on its vote alone.
+    // Its own digests prove nothing, and its vote under a stale ballot would make the outcome unknown.
     private HashSet<ProposalPart>? Ask(SlotCalls calls)
     {
         HashSet<ProposalPart>? held = null;
@@ -200,9 +206,13 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
                 proposal.IsRecovery ? VoteOptions.IsRecovered | VoteOptions.UsesReserve
                 : proposal.NeedsRoom ? VoteOptions.None
                 : VoteOptions.UsesReserve;
+            var mayBeStale = proposal is { HasRecords: true, IsRecovery: false } && MayHaveStaleBallot(proposal);
             foreach (var part in proposal.Parts)
             {
-                var (question, isHeld) = (new SlotQuestion(part.Slot, part.Vote, options), proposal.IsVoted && part.Digests.Length > 0);
+                var question = new SlotQuestion(part.Slot, part.Vote, options);
+                var isInDoubt =
+                    part.Digests.Length > 0 || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
+                var isHeld = proposal.IsVoted && isInDoubt;
                 var (checking, first) = (part.Digests.Length > 0 ? question with { Digests = part.Digests } : question, int.MaxValue);
                 foreach (var owner in cluster.Ring.AllOwners(part.Slot))
                 {
@@ -218,6 +228,25 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         }
 
         return held;
+    }
+
+    // A busy ballot vouches for an idle one if it has stood all the while, since a rival would have taken the busy slot first.
+    private bool MayHaveStaleBallot(Proposal proposal)
+    {
+        var (leadingSince, idleSince) = (long.MaxValue, long.MaxValue);
+        foreach (var part in proposal.Parts)
+        {
+            if (parts.IsConfirmedLately(part.Lead))
+            {
+                leadingSince = Math.Min(leadingSince, part.Lead.FirstConfirmed);
+            }
+            else
+            {
+                idleSince = Math.Min(idleSince, part.Lead.LastConfirmed);
+            }
+        }
+
+        return idleSince < leadingSince;
     }
 
     private bool TryRelease(SlotCalls calls, ProposalPart part)
@@ -270,11 +299,11 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
                 Finish(calls, proposal, new WriteOutcome.Done(default, tally.Copies, proposal.Durability));
                 return true;
             case ProposalStep.Refused:
-                Abandon(proposal, tally, held);
+                Abandon(calls, proposal, tally, held);
                 End(proposal, RefusalOf(tally));
                 return true;
             case ProposalStep.Recover:
-                Abandon(proposal, tally, held);
+                Abandon(calls, proposal, tally, held);
                 _ = SettleAsync(proposal, RefusalOf(tally));
                 return true;
             default:
@@ -286,11 +315,21 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         tally.MayRunAgain ? null : VotingParts.RefusalOf(tally.Reason);
 
     // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.
-    private void Abandon(Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)
+    private void Abandon(SlotCalls calls, Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)
     {
         if (tally.Reason == VoteVerdict.Full)
         {
             parts.Coordinator.NoteFullDisks();
+        }
+
+        // A ballot that was already stale when it was lent says nothing about this node's others.
+        if (
+            proposal.Parts.Exists(part =>
+                part.Lead.WasConfirmed && TallyOf(calls, part) is { HasQuorum: false, Reason: VoteVerdict.Outvoted }
+            )
+        )
+        {
+            deposed();
         }
 
         foreach (var part in proposal.Parts)

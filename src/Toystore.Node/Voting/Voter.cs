@@ -17,7 +17,9 @@ namespace Toystore.Node.Voting;
 internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownSlots known, Marks marks, Task loaded)
 {
     private const long ShownBytesMax = 32 << 20; // of the open votes in one answer; the other slots are asked for again
-    private static readonly TimeSpan HeardLately = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The time after a leader's proposal in which an owner promises nothing to a rival.</summary>
+    public static readonly TimeSpan HeardLately = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<NodeId, long> _heardAt = new(); // the last proposal of each leader
 

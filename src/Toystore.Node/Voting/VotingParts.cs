@@ -27,6 +27,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>The clock.</summary>
     public TimeProvider Time => Coordination.Time;
 
+    /// <summary>True if a quorum has confirmed a ballot so recently that a rival is unlikely to have replaced it.</summary>
+    public bool IsConfirmedLately(SlotLead lead) => lead.WasConfirmed && Time.GetElapsedTime(lead.LastConfirmed) < Voter.HeardLately;
+
     /// <summary>Returns the number of a slot's readable owners whose promises are a quorum.</summary>
     public static int PromisesNeeded(ClusterSnapshot cluster, Slot slot) =>
         Math.Max((cluster.Ring.Owners(slot).Length / 2) + 1, cluster.Ring.QuorumsOf(slot).Strict.Reads);

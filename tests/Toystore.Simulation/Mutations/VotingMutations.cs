@@ -229,11 +229,7 @@ internal static class VotingMutations
             new(
                 "leader-votes-first",
                 "A leader that has read only its own copies votes before another owner has.",
-                new Edit(
-                    Proposer,
-                    "proposal.IsVoted && part.Digests.Length > 0",
-                    "!IsPlanted && proposal.IsVoted && part.Digests.Length > 0"
-                )
+                new Edit(Proposer, "proposal.IsVoted && isInDoubt", "!IsPlanted && proposal.IsVoted && isInDoubt")
             ),
             new(
                 "receipt-not-stored",
