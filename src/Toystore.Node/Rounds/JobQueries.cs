@@ -9,8 +9,9 @@ namespace Toystore.Node.Rounds;
 /// <summary>Runs the queries of a job between two of its runs. None of them waits for a round, since the job holds up its own.</summary>
 /// <param name="parts">The parts of the leader.</param>
 /// <param name="job">The job.</param>
-/// <param name="until">The deadline for all queries of the job.</param>
-internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
+/// <param name="until">The deadline for all queries of the job in this round.</param>
+/// <param name="state">What its queries have found so far.</param>
+internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, QueryState state)
 {
     private const int ListingsAtOnce = 32;
 
@@ -24,13 +25,12 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
         "The audit log of the node that runs the script cannot be written; nothing was done."
     );
 
-    private NodeId[] _silent = []; // so that only one page waits for a hung member; replaced whole
-
     private TimeProvider Time => parts.Coordination.Time;
 
     /// <summary>Adds the result of a query to those of the job. Returns the job's error if that fails; otherwise null.</summary>
-    public async Task<Reply?> RunAsync(Query query, QueryResults results)
+    public async Task<Reply?> RunAsync(Query query)
     {
+        var results = state.Results;
         try
         {
             switch (query)
@@ -74,9 +74,9 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
             throw new CommandException(TooSlow);
         }
 
-        var silent = _silent.ToHashSet();
+        var silent = state.Silent.ToHashSet();
         var outcome = await parts.Lister.ListAsync(parts.Coordination.Cluster.Now, options, silent, until, CancellationToken.None);
-        _silent = [.. silent];
+        state.Silent = [.. silent];
         return outcome as ListOutcome.Page ?? throw new CommandException(until.HasPassed(Time) ? TooSlow : Errors.Of(outcome));
     }
 
@@ -86,4 +86,13 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until)
         await Alarm.EndsBeforeAsync(running, until, parts.Coordination.Wheel);
         return running.IsCompleted && !until.HasPassed(Time) ? await running : throw new CommandException(TooSlow);
     }
+}
+
+/// <summary>What the queries of a job have found.</summary>
+/// <param name="Results">Their results.</param>
+/// <param name="Seed">The seed of the runs that have asked. With another, the job might ask for other things.</param>
+internal sealed record QueryState(QueryResults Results, ulong Seed)
+{
+    /// <summary>The members that have not answered, so that only one page waits for each. Replaced whole.</summary>
+    public NodeId[] Silent { get; set; } = [];
 }

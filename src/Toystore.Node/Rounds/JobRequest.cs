@@ -10,6 +10,8 @@ namespace Toystore.Node.Rounds;
 internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadline deadline) : Completion<JobResult>
 {
     private HashSet<Slot>? _foundSlots; // of keys that the jobs do not name; null unless one of these was busy in this round
+    private QueryState? _firstQueries;
+    private bool _hasRestarted;
 
     /// <summary>The slot for which the sender has chosen this node.</summary>
     public Slot Slot => slot;
@@ -57,6 +59,21 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         private set;
     }
 
+    /// <summary>What the next job's queries have found in an earlier round; null if it has to ask anew.</summary>
+    public QueryState? KeptQueries => Replies.Count == 0 ? _firstQueries : null;
+
+    /// <summary>
+    /// Keeps the queries of the first job, from its second round on. A job that uses what it lists might otherwise find a new key in a busy
+    /// slot each time. The second round still lists anew, and so sees the work that it has waited for.
+    /// </summary>
+    public void NoteQueries(QueryState state)
+    {
+        if (_hasRestarted && Replies.Count == 0)
+        {
+            _firstQueries = state;
+        }
+    }
+
     /// <summary>Notes the slots that a job has turned out to need, of which some are busy.</summary>
     public void NoteFoundSlots(HashSet<Slot> slots) => _foundSlots = slots;
 
@@ -70,6 +87,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
 
         SlotsAtHub = [.. SlotsAtHub.Union(_foundSlots)];
         _foundSlots = null;
+        _hasRestarted = true;
         HasChanged = false;
         RepliesBytes = 0;
         Receipt = null;

@@ -92,7 +92,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         }
 
         var needed = CertaintyNeededBy(request, job);
-        var attempts = new Attempts { Seed = Parts.Coordination.Random.Next() };
+        var kept = request.KeptQueries;
+        var attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
         while (true)
         {
             // A stale read must not fail because this node lacks the key of another job.
@@ -141,8 +142,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             if (run.Kind == JobOutcomeKind.NeedsQuery)
             {
                 attempts.Results = run.Needed.Results;
-                attempts.Queries ??= new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time));
-                if (await attempts.Queries.RunAsync(run.Needed.Query, attempts.Results) is { } failure)
+                attempts.Queries ??= NewQueries(request, job, kept ?? new QueryState(attempts.Results, attempts.Seed));
+                if (await attempts.Queries.RunAsync(run.Needed.Query) is { } failure)
                 {
                     return JobOutcome.Replied(failure);
                 }
@@ -165,6 +166,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
             }
         }
+    }
+
+    private JobQueries NewQueries(JobRequest request, Job job, QueryState state)
+    {
+        request.NoteQueries(state);
+        return new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time), state);
     }
 
     private async Task<JobOutcome> RunAsideAsync(Job job, Attempts attempts)

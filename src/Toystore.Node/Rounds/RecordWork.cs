@@ -60,7 +60,10 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues, bool toHub)
     {
         Span = Spans.Current;
-        parts.Coordination.Wheel.Schedule(this, deadline);
+
+        // The refusal has to reach another node before that stops waiting, or the outcome would be unknown there.
+        var time = parts.Coordination.Time;
+        parts.Coordination.Wheel.Schedule(this, Deadline.After(deadline.Remaining(time) * 7 / 8, time));
         queues.Add(this, toHub);
         return _outcome.Result;
     }

@@ -26,7 +26,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         // The slot may be given back at this moment, and must not count as borrowed again.
         if (_usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) is not 0 and var last)
         {
-            Interlocked.CompareExchange(ref usedAt[slot.Index], time.GetTimestamp() | 1, last);
+            Interlocked.CompareExchange(ref usedAt[slot.Index], Time.GetTimestamp() | 1, last);
         }
     }
 
@@ -35,7 +35,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         [
             .. (_usedAt ?? [])
                 .Index()
-                .Where(each => each.Item != 0 && time.GetElapsedTime(each.Item) >= span)
+                .Where(each => each.Item != 0 && Time.GetElapsedTime(each.Item) >= span)
                 .Select(static each => new Slot((ushort)each.Index)),
         ];
 
@@ -135,7 +135,7 @@ internal sealed partial class WorkQueues : ISlotQueues
     {
         if (!IsBorrowed(slot))
         {
-            ((_usedAt ??= new long[Slot.Count])[slot.Index], _borrowed) = (time.GetTimestamp() | 1, _borrowed + 1);
+            ((_usedAt ??= new long[Slot.Count])[slot.Index], _borrowed) = (Time.GetTimestamp() | 1, _borrowed + 1);
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
@@ -15,8 +17,8 @@ namespace Toystore.Node.Rounds;
 /// </remarks>
 /// <param name="runRound">Runs a round. Each work calls <see cref="Release"/> when it ends.</param>
 /// <param name="newWork">Creates work for jobs.</param>
-/// <param name="time">The clock.</param>
-internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<CommandWork> newWork, TimeProvider time)
+/// <param name="parts">The clock, the timers and the request timeout.</param>
+internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<CommandWork> newWork, CoordinationParts parts) : WheelEntry
 {
     private const int WorkOfRoundMax = 256;
     private const int RecordsOfSlotMax = 64;
@@ -35,6 +37,8 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     /// <summary>The amount of work that waits or runs.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    private TimeProvider Time => parts.Time;
+
     /// <summary>Adds jobs to the last work that waits for one of their slots, or else to new work.</summary>
     public void Add(JobRequest request)
     {
@@ -51,6 +55,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
                 Register(work, toHub);
             }
 
+            (work.WaitingBatches ??= new(1)).Add(request);
             Enqueue(work, slots, ref begun);
         }
 
@@ -176,6 +181,10 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         {
             Join(work, ref begun);
         }
+        else
+        {
+            ScheduleSweep();
+        }
     }
 
     private SlotLine LineOf(Slot slot)
@@ -190,6 +199,11 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     {
         line.Holder = null;
         _freedAt?[line.Slot.Index] = _ended;
+        Advance(line, ref begun);
+    }
+
+    private void Advance(SlotLine line, ref NextRound? begun)
+    {
         if (line.Waiting is [var next, ..])
         {
             Join(next, ref begun);
@@ -231,6 +245,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         {
             if (!line.IsFreeFor(work))
             {
+                ScheduleSweep();
                 return;
             }
         }
@@ -252,6 +267,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
             line.Hold(work);
         }
 
+        work.WaitingBatches?.Clear();
         work.IsAtHub = RunsAtHub(work);
         work.EndedBefore = _ended;
         if (work.IsAtHub)

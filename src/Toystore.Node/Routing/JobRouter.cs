@@ -228,7 +228,10 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
         batch = PrepareFootprints(batch, node);
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
         var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
-        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, CanBeRepeated(batch));
+
+        // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
+        var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, parts.Time));
+        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, canBeRepeated);
         switch (reply)
         {
             case PeerReply.Ran(var bytes)

@@ -68,7 +68,10 @@ internal sealed partial class SlotQueue
             var bytes =
                 pending.Job.Bytes
                 + (pending.Job.Foreign.Count == 0 ? 0 : pending.Job.Foreign.Sum(static key => JobCodec.SizeBound(key.Dump)));
-            if (RefusalOf(pending, bytes, now) is { } refusal)
+
+            // The wait behind a slow batch is excused only when that has succeeded.
+            var isLate = now >= pending.Deadline.Timestamp && blocked?.Stops(pending) != true;
+            if (RefusalOf(pending, bytes, isLate) is { } refusal)
             {
                 pending.End(refusal);
             }
@@ -147,8 +150,8 @@ internal sealed partial class SlotQueue
     }
 
     // A write runs even if its client has left: it may have sent it and closed the connection, as Redis allows.
-    private static Reply? RefusalOf(PendingJob pending, long bytes, long now) =>
-        now >= pending.Deadline.Timestamp ? (pending.WaitsLonger ? Loading : Late)
+    private static Reply? RefusalOf(PendingJob pending, long bytes, bool isLate) =>
+        isLate ? (pending.WaitsLonger ? Loading : Late)
         : bytes > JobCodec.BytesMax ? TooLarge
         : pending.Job is { Client.HasLeft: true, IsWrite: false } ? Abandoned
         : pending.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance

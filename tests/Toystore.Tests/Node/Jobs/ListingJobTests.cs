@@ -37,6 +37,38 @@ public sealed class ListingJobTests
         });
 
     [Fact]
+    public void A_script_deletes_what_it_has_listed_although_each_listing_finds_a_new_key() => TestCluster.Run(Shape, async cluster =>
+        {
+            var created = new List<Task<string>>();
+            await cluster.PutAsync(0, "group:old", "v");
+            foreach (var link in (Link[])[cluster.Link(0, 1), cluster.Link(0, 2)])
+            {
+                link.Rule = request =>
+                {
+                    if (request is PeerRequest.ScanKeys)
+                    {
+                        created.Add(CreateAsync(created.Count));
+                    }
+
+                    link.Delay = request is PeerRequest.ScanKeys ? static () => TimeSpan.FromMilliseconds(20) : null;
+                    return Passage.Deliver;
+                };
+            }
+
+            var script = EvalAsync(cluster, 1, DeleteByScan, "a", "b");
+            await cluster.PassAsync(500);
+
+            Assert.True(script.IsCompleted);
+            Assert.Equal($"{created.Count + 1}", await script);
+
+            async Task<string> CreateAsync(int number)
+            {
+                await cluster.PassAsync(1);
+                return await cluster.ExecAsync(2, $"incr group:{number}", "incr count");
+            }
+        });
+
+    [Fact]
     public void A_script_lists_the_keys_of_many_dead_workers() => TestCluster.Run(Shape, async cluster =>
         {
             const string Requeue = """

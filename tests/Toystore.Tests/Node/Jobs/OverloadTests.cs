@@ -132,6 +132,70 @@ public sealed class OverloadTests
             }
         );
 
+    [Theory]
+    [InlineData("{t}new")]
+    [InlineData("elsewhere")] // at the hub
+    public void Commands_of_other_nodes_wait_for_a_large_change(string name) =>
+        RunWithLargeSet(
+            async (cluster, set) =>
+            {
+                var rename = await BeginRenameAsync(cluster, set, name.Replace("{t}", set, StringComparison.Ordinal));
+                var increment = cluster.AskAsync(2, $"incr {set}n");
+                var update = cluster[2].UpdateAsync($"{set}m", new Update.Add(1)).AsTask();
+                await cluster.PassAsync(4500);
+                Assert.False(rename.IsCompleted);
+                Assert.Equal(("[OK]", "1"), (await rename, await increment));
+                Assert.IsType<WriteOutcome.NotDone>(await update);
+            }
+        );
+
+    [Fact]
+    public void A_transaction_waits_at_its_node_for_a_large_change_of_that_node() =>
+        RunWithLargeSet(
+            async (cluster, set) =>
+            {
+                var rename = await BeginRenameAsync(cluster, set, "elsewhere");
+                var behind = cluster.ExecAsync(1, $"incr {set}n", "incr a");
+                await cluster.PassAsync(4500);
+                Assert.False(rename.IsCompleted);
+                Assert.Equal(("[OK]", "[1 1]"), (await rename, await behind));
+            }
+        );
+
+    [Fact]
+    public void The_sender_of_a_large_change_waits_through_a_short_pause_of_the_leader() =>
+        RunWithLargeSet(
+            async (cluster, set) =>
+            {
+                var rename = await BeginRenameAsync(cluster, set, $"{set}new");
+                List<Link> links = [cluster.Link(0, 1), cluster.Link(1, 0), cluster.Link(0, 2), cluster.Link(2, 0)];
+                cluster.Fabric.Sent.Clear();
+                links.ForEach(static link => link.Hold());
+                await cluster.PassAsync(1300);
+                links.ForEach(static link => link.Release());
+                Assert.Equal("[OK]", await rename);
+                Assert.DoesNotContain(cluster.Fabric.Sent, sent =>
+                    sent.To == cluster.Nodes[2].Id && sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise }
+                );
+            }
+        );
+
+    // Node 0 leads the set, and is the hub.
+    private static void RunWithLargeSet(Func<TestCluster, string, Task> scenario) => TestCluster.Run(Three, async cluster =>
+        {
+            var set = $"{{{cluster.KeyOf(0, 1, 2)}}}";
+            await cluster.AskAsync(0, $"sadd {set} {ThreeOwners.Members(11_000)}");
+            SlowDown(cluster, millisecondsPerRecord: 0.5);
+            await scenario(cluster, set);
+        });
+
+    private static async Task<Task<string>> BeginRenameAsync(TestCluster cluster, string set, string name)
+    {
+        var rename = cluster.ExecAsync(1, $"rename {set} {name}");
+        await cluster.PassAsync(200);
+        return rename;
+    }
+
     private static void SlowDown(TestCluster cluster, double millisecondsPerRecord)
     {
         foreach (var store in cluster.Nodes.Select(static node => node.Store))

@@ -69,6 +69,22 @@ public sealed class HubOverlapTests
         });
 
     [Fact]
+    public void A_batch_that_has_waited_too_long_frees_its_other_slots_and_is_sent_again() =>
+        Run(async cluster =>
+        {
+            _ = await BeginLongAsync(cluster, 0, "a b");
+            var late = EvalAsync(cluster, 1, "b c");
+            await cluster.PassAsync(1000);
+            var behind = EvalAsync(cluster, 2, "c d");
+            await cluster.PassAsync(2800); // a batch has four seconds
+            var hasPassed = behind.IsCompleted;
+            _threads.SetResult();
+            Assert.True(hasPassed);
+            Assert.Equal("[1 1]", await behind);
+            Assert.EndsWith(" 2]", await late, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void Scripts_that_find_a_slot_busy_wait_at_the_hub_and_then_share_a_proposal() =>
         Run(async cluster =>
         {
