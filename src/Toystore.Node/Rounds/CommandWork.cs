@@ -34,6 +34,9 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     /// <inheritdoc/>
     public override bool MayGoToOwners => _requests.TrueForAll(static request => request.Role != LeaderRole.Borrower);
 
+    /// <summary>The batches. The lock of the queues guards them until the work starts.</summary>
+    public IReadOnlyList<JobRequest> Requests => _requests;
+
     private TimeProvider Time => parts.Coordination.Time;
 
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
@@ -202,7 +205,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         foreach (var request in _requests)
         {
             var isCurrent = request.Since == round.Cluster.Topology.SinceOf(request.Slot);
-            var hasTime = Time.GetElapsedTime(round.Timestamp, request.Deadline.Timestamp) >= parts.Coordination.Limits.Timeout / 4;
+            var hasTime = request.HasTimeToRun(parts.Coordination, round.Timestamp);
             if (!request.TryPass(Authority.Admit(request)) || !isCurrent || !hasTime || HasLostTimeToBallots(request))
             {
                 request.Jobs = [];

@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
@@ -73,6 +74,10 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
             _firstQueries = state;
         }
     }
+
+    /// <summary>True if a round that starts at a timestamp may run the batch. Otherwise it has to be sent again.</summary>
+    public bool HasTimeToRun(CoordinationParts parts, long timestamp) =>
+        parts.Time.GetElapsedTime(timestamp, deadline.Timestamp) >= parts.Limits.Timeout / 4;
 
     /// <summary>Notes the slots that a job has turned out to need, of which some are busy.</summary>
     public void NoteFoundSlots(HashSet<Slot> slots) => _foundSlots = slots;

@@ -31,9 +31,6 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The lines of the slots that it waits for or has. The lock of the queues guards them.</summary>
     public List<WorkQueues.SlotLine> Lines { get; } = new(1);
 
-    /// <summary>The batches that wait in it, until it starts; null if it has never had one. The lock of the queues guards them.</summary>
-    public List<JobRequest>? WaitingBatches { get; set; }
-
     /// <summary>True while it is listed for a round that has not begun.</summary>
     public bool IsInNextRound { get; set; }
 

@@ -15,7 +15,7 @@ internal sealed partial class WorkQueues
         lock (_lock)
         {
             var waiting = _busy.Values.SelectMany(static line => line.Waiting).OfType<CommandWork>().Distinct().ToList();
-            late = [.. waiting.Where(work => !work.IsInNextRound && work.WaitingBatches!.Any(IsLate)).OrderBy(static work => work.Number)];
+            late = [.. waiting.Where(work => !work.IsInNextRound && work.Requests.Any(IsLate)).OrderBy(static work => work.Number)];
             Withdraw(late, ref begun);
             _isSweepScheduled = false;
             if (waiting.Count > late.Count)
@@ -27,7 +27,7 @@ internal sealed partial class WorkQueues
         Begin(begun);
 
         // The others line up before the late ones can come back.
-        foreach (var request in late.SelectMany(static work => work.WaitingBatches!).OrderBy(IsLate))
+        foreach (var request in late.SelectMany(static work => work.Requests).OrderBy(IsLate))
         {
             if (IsLate(request))
             {
@@ -40,8 +40,7 @@ internal sealed partial class WorkQueues
         }
     }
 
-    // A round would not admit it any more.
-    private bool IsLate(JobRequest request) => request.Deadline.Remaining(Time) < parts.Limits.Timeout / 4;
+    private bool IsLate(JobRequest request) => !request.HasTimeToRun(parts, Time.GetTimestamp());
 
     // This method and the next require the lock.
     private void ScheduleSweep()

@@ -55,7 +55,6 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
                 Register(work, toHub);
             }
 
-            (work.WaitingBatches ??= new(1)).Add(request);
             Enqueue(work, slots, ref begun);
         }
 
@@ -267,7 +266,6 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
             line.Hold(work);
         }
 
-        work.WaitingBatches?.Clear();
         work.IsAtHub = RunsAtHub(work);
         work.EndedBefore = _ended;
         if (work.IsAtHub)
