@@ -128,6 +128,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
 
         // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
         var runner = new JobRunner(Authority, _round.Opened, _round.Changes, _requests, _round.Deadline);
+        Deadline? stopAt = null; // so that many long scripts leave time for the commit
         foreach (var request in _requests)
         {
             if (request.Receipt is { } receipt && !await runner.TryAdmitAsync(request, receipt))
@@ -138,7 +139,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
             foreach (var job in request.Jobs)
             {
                 var before = _keys.Journal.Count;
-                var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax;
+                var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax || stopAt?.HasPassed(Time) == true;
                 var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
                 if (outcome.Kind == JobOutcomeKind.Redirected)
                 {
@@ -148,6 +149,11 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
                 if (!outcome.HasReplied || !_round.Changes.TryAdd(request, job, outcome.Reply, before))
                 {
                     break;
+                }
+
+                if (stopAt is null && job.IsScriptOrTransaction)
+                {
+                    stopAt = Deadline.After(_round.Deadline.Remaining(Time) / 3, Time);
                 }
             }
 

@@ -10,7 +10,7 @@ namespace Toystore.Node.Rounds;
 /// <param name="parts">The parts of the leader.</param>
 /// <param name="job">The job.</param>
 /// <param name="until">The deadline for all queries of the job in this round.</param>
-/// <param name="state">What its queries have found so far.</param>
+/// <param name="state">The findings of its queries so far.</param>
 internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, QueryState state)
 {
     private const int ListingsAtOnce = 32;
@@ -88,7 +88,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
     }
 }
 
-/// <summary>What the queries of a job have found.</summary>
+/// <summary>The findings of a job's queries.</summary>
 /// <param name="Results">Their results.</param>
 /// <param name="Seed">The seed of the runs that have asked. With another, the job might ask for other things.</param>
 internal sealed record QueryState(QueryResults Results, ulong Seed)

@@ -60,7 +60,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         private set;
     }
 
-    /// <summary>What the next job's queries have found in an earlier round; null if it has to ask anew.</summary>
+    /// <summary>The findings of the next job's queries in an earlier round; null if it has to ask anew.</summary>
     public QueryState? KeptQueries => Replies.Count == 0 ? _firstQueries : null;
 
     /// <summary>

@@ -17,6 +17,15 @@ internal sealed partial class WorkQueues : ISlotQueues
     /// <inheritdoc/>
     public bool IsBorrowed(Slot slot) => _usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) != 0;
 
+    /// <inheritdoc/>
+    public bool IsInUse(Slot slot)
+    {
+        lock (_lock)
+        {
+            return _busy.GetValueOrDefault(slot)?.Holder is not null;
+        }
+    }
+
     /// <summary>True if this node runs a request as the hub. Its slot may have been given back while it waited.</summary>
     public bool BelongsToHub(Slot slot, LeaderRole role) => role == LeaderRole.Borrower || IsBorrowed(slot);
 

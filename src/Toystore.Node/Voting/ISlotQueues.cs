@@ -11,6 +11,9 @@ internal interface ISlotQueues
     /// <summary>True if this node runs a slot's work as the hub.</summary>
     bool IsBorrowed(Slot slot);
 
+    /// <summary>True if work runs in a slot now.</summary>
+    bool IsInUse(Slot slot);
+
     /// <summary>Marks a slot as borrowed. Waits only for work that this node runs there as an owner.</summary>
     Task BorrowAsync(Slot slot);
 

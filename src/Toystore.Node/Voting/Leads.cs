@@ -155,11 +155,16 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     }
 
     // A rival that has taken one slot unasked may have taken them all. New ballots come in batches, but stale ones would fail one by one.
+    // A slot in use keeps its ballot, since its work may be between two write sets.
     private void EndIdleLeads()
     {
         foreach (var lead in All)
         {
-            if (lead is { HasEnded: false, IsRecovered: true, IsIdle: true } && !parts.IsConfirmedLately(lead))
+            if (
+                lead is { HasEnded: false, IsRecovered: true, IsIdle: true }
+                && !parts.IsConfirmedLately(lead)
+                && !queues.IsInUse(lead.Slot)
+            )
             {
                 lead.End();
             }

@@ -26,6 +26,7 @@ internal sealed partial class Proposer(
 {
     private readonly List<Proposal> _open = [];
     private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
+    private bool _isDeposed;
 
     /// <summary>
     /// Adds a proposal, before <see cref="Run"/>. <paramref name="mayShare"/>: true if its slot may have others in the same round.
@@ -324,11 +325,13 @@ internal sealed partial class Proposer(
 
         // A ballot that was already stale when it was lent says nothing about this node's others.
         if (
-            proposal.Parts.Exists(part =>
+            !_isDeposed
+            && proposal.Parts.Exists(part =>
                 part.Lead.WasConfirmed && TallyOf(calls, part) is { HasQuorum: false, Reason: VoteVerdict.Outvoted }
             )
         )
         {
+            _isDeposed = true;
             deposed();
         }
 

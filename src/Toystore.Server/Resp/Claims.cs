@@ -108,6 +108,12 @@ internal sealed class Claims
         var slot = default(Slot?);
         foreach (var key in command.KeysOf(request))
         {
+            // A script may name a word that cannot be a key, such as an empty one. Its job is routed by the others.
+            if (command.IsScript && !request.TryKeyInPlace(key, out _))
+            {
+                continue;
+            }
+
             if (Slot.Of(request.Word(key)) is var next && (slot ??= next) != next)
             {
                 return command.IsScript ? Use.InHubQueue : Use.OutsideQueues;

@@ -17,17 +17,19 @@ internal sealed partial class RespConnection
     {
         request.Tracked = command is null ? null : TrackedRequest.Of(connections.Tracker, session, commands, command, request);
         session.Tracking?.NoteTaken(command, request);
-        request.Tracked?.IsPostponed = isPostponed;
-        return request.Tracked is { IsPostponed: false } tracked ? connections.Tracker.PrepareAsync(tracked) : default;
+        request.Tracked?.AwaitsPreparation = isPostponed;
+        return request.Tracked is { AwaitsPreparation: false } tracked ? connections.Tracker.PrepareAsync(tracked) : default;
+    }
+
+    private async ValueTask<Reply> PrepareAndRunLateAsync(Command command, RespRequest request, TrackedRequest tracked)
+    {
+        tracked.AwaitsPreparation = false;
+        await connections.Tracker.PrepareAsync(tracked);
+        return await RunLate(command, request);
     }
 
     private async ValueTask<Reply> RunTrackedAsync(Command command, RespRequest request, TrackedRequest tracked)
     {
-        if (tracked.IsPostponed)
-        {
-            await connections.Tracker.PrepareAsync(tracked);
-        }
-
         connections.Tracker.NoteBegun(tracked);
         try
         {

@@ -369,7 +369,8 @@ internal sealed partial class RespConnection(
 
     // Runs a request that has waited for its client to read, or for room. Its user may have lost the right meanwhile.
     private ValueTask<Reply> RunLate(Command command, RespRequest request) =>
-        session.Caller.Refusal(command, request) is { } refusal ? new ValueTask<Reply>(refusal)
+        request.Tracked is { AwaitsPreparation: true } tracked ? PrepareAndRunLateAsync(command, request, tracked)
+        : session.Caller.Refusal(command, request) is { } refusal ? new ValueTask<Reply>(refusal)
         : session.IsClosed ? new ValueTask<Reply>(Closed)
         : Run(command, request);
 

@@ -31,8 +31,8 @@ internal sealed class TrackedRequest(Tracker tracker, RespSession session)
     /// <summary>The moment at which the request last began to run (<see cref="RecentChanges.Now"/>).</summary>
     public long Began { get; set; }
 
-    /// <summary>True if it was taken before the earlier requests for its keys had ended. It is then prepared when it runs.</summary>
-    public bool IsPostponed { get; set; }
+    /// <summary>True while it is postponed. It is prepared only once the earlier requests for its keys have ended.</summary>
+    public bool AwaitsPreparation { get; set; }
 
     /// <summary>The declared keys that it may read for a cache.</summary>
     public IEnumerable<Key> MayRead => _mayRead;

@@ -40,4 +40,17 @@ public sealed class PipelinedScriptTests
 
         Assert.InRange(writesOfCounter, 1, Scripts / 4);
     }
+
+    [Fact]
+    public async Task A_script_that_also_names_an_empty_key_does_not_overtake_scripts_across_slots()
+    {
+        const string Increment = "EVAL \"return redis.call('incr', KEYS[1])\" 2 a";
+        await using var node = await MemoryNodes.StartAloneAsync(new MemoryStore(), "n");
+        await using var client = new RespServer(store: node, node: node, time: TimeProvider.System).Connect();
+        await client.SendAsync(string.Concat(Enumerable.Repeat($"{Increment} b\r\n", Scripts)) + $"{Increment} \"\"\r\n");
+        for (var count = 1; count <= Scripts + 1; count++)
+        {
+            Assert.Equal($":{count}", await client.ReplyAsync());
+        }
+    }
 }

@@ -24,6 +24,7 @@ public sealed class HubOverlapTests
         """;
 
     private readonly TaskCompletionSource _threads = new(); // long scripts run once it is set
+    private Func<Task> _compute = static () => Task.CompletedTask; // lets the time of a long script pass
 
     [Theory]
     [InlineData(0, 0)]
@@ -53,6 +54,20 @@ public sealed class HubOverlapTests
             await cluster.PassAsync(100);
             _threads.SetResult();
             Assert.Equal(("[1 1 1]", "[2 1]"), (await slow, await later));
+        });
+
+    [Theory]
+    [InlineData("a b")]
+    [InlineData("a {a}b")]
+    public void A_pipeline_of_long_scripts_may_take_longer_than_the_timeout(string keys) =>
+        Run(async cluster =>
+        {
+            _threads.SetResult();
+            _compute = () => Task.Delay(TimeSpan.FromMilliseconds(400), cluster.Time);
+            var client = new ClientState();
+            var counts = Enumerable.Range(1, 16);
+            var replies = await Task.WhenAll(counts.Select(_ => EvalAsync(cluster, 1, keys, client: client, source: Spin + Increment)));
+            Assert.Equal(counts.Select(static count => $"[{count} {count}]"), replies);
         });
 
     [Fact]
@@ -238,6 +253,7 @@ public sealed class HubOverlapTests
     private async Task RunAsideAsync(Action action)
     {
         await _threads.Task;
+        await _compute();
         action();
     }
 }
