@@ -9,9 +9,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Strict reads of many small records, with one message to each owner, where one or two owners are a quorum. The record is this node's
-/// copy, or that of one owner if this node is none. The second owner is asked for its digest. A read whose digest differs or is late has no
-/// result, and is left to <see cref="QuorumReader"/>. For one use, and not thread-safe.
+/// Strict reads of many small records, with one message to each owner. The record is this node's copy, or that of one owner if this node is
+/// none. The rest of the quorum is asked for its digests. A read with a digest that differs or is late has no result, and is left to
+/// <see cref="QuorumReader"/>. For one use, and not thread-safe.
 /// </summary>
 internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot cluster)
 {
@@ -33,8 +33,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         var others = self < 0 ? needed : needed - 1;
         var own = self < 0 ? null : parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
         if (
-            needed > 2
-            || Spans.Current is not null
+            Spans.Current is not null
             || !cluster.Ring.IsSettled(slot)
             || (others > 0 && !LeavesTime(deadline))
             || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(cluster, slot))

@@ -59,6 +59,21 @@ public sealed class HubCostTests
             Assert.All(reads.CountBy(static sent => sent.To), static owner => Assert.InRange(owner.Value, 1, 2));
         });
 
+    // With a call for each key, a transaction could overload its own links at every try.
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(5, 3)]
+    public void A_read_quorum_of_three_costs_one_message_to_each_of_two_owners(int owners, int w) =>
+        TestCluster.Run(VotingWorld.Five with { Members = owners, N = owners, R = 3, W = w }, async cluster =>
+        {
+            string[] increments = [.. Enumerable.Range(0, 5).Select(static index => $"incr key{index}")];
+            await cluster.ExecAsync(0, increments);
+            await ForgetCostsAsync(cluster);
+            Assert.Equal("[2 2 2 2 2]", await cluster.ExecAsync(0, increments));
+            var reads = cluster.Fabric.Sent.FindAll(static sent => sent.Request is not PeerRequest.Votes);
+            Assert.Equal([1, 1], reads.CountBy(static sent => sent.To).Select(static owner => owner.Value));
+        });
+
     [Fact]
     public void Owners_of_an_earlier_release_are_asked_for_one_container_at_a_time() =>
         TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.OfBallots }, async cluster =>
