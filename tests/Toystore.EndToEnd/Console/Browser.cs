@@ -99,6 +99,13 @@ internal sealed class Browser : IAsyncDisposable
 
         public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
+        /// <summary>Presses a button with the keyboard. A click can miss one that moves because the page above it changes.</summary>
+        public async Task PressAsync(string button)
+        {
+            await Assertions.Expect(Button(button)).ToBeEnabledAsync(new() { Timeout = (float)Limit.TotalMilliseconds });
+            await Button(button).PressAsync("Enter");
+        }
+
         /// <summary>Checks the page at the width of a telephone: no table is cut off, and no name or rule is squeezed.</summary>
         public async Task FitsATelephoneAsync(string picture)
         {

@@ -61,9 +61,9 @@ public sealed class PlayTests : LocalClusterTests
         await visit.SeesAsync(Side(visit, "n5").GetByText("Nothing there."));
         await visit.SeesAsync(Side(visit, "n1").GetByText("Nothing there."));
 
-        await visit.Button("Add a node").ClickAsync();
+        await visit.PressAsync("Add a node");
         await visit.SeesAsync("n6 has joined.");
-        await visit.Button("Empty the disk of n6").ClickAsync();
+        await visit.PressAsync("Empty the disk of n6");
         await visit.SeesAsync("n6 runs on an empty disk.");
         Assert.Empty(visit.Complaints);
     }
