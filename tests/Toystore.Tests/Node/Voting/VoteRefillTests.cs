@@ -55,7 +55,7 @@ public sealed class VoteRefillTests
 
             cluster.Link(leader, late).Hold();
             var second = cluster.AskAsync(leader, "incr {t}");
-            await cluster.PassAsync(50);
+            await cluster.PassAsync(1000); // the round's read may first wait for the late owner
             cluster.Crash(wiped);
             cluster.Cut(leader, wiped);
             await cluster.StartWithAsync(wiped, disk: null);
