@@ -7,6 +7,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd.Programs;
 
 /// <summary>Redis clients with their default settings, on the five nodes of <c>toystore dev</c>.</summary>
+[Collection(nameof(TimedTests))]
 public sealed class SentinelFailoverTests : LocalClusterTests
 {
     private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(10);
