@@ -35,6 +35,11 @@ internal static class FaultSchedule
             faults.Add(new Fault(faults.Count + 1, at, chance.Exponential(shape.FaultLasts), kind, node, other, chance.NextDouble()));
         }
 
+        if (shape.HasOneFault)
+        {
+            return [.. faults.Take(1).Select(fault => fault with { Node = shape.Victim })];
+        }
+
         return machines == 1
             ?
             [

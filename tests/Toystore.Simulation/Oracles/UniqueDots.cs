@@ -38,6 +38,7 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
             || history.Counters.Find(stored.Key) is not null
             || stored.Key.ToString().Contains(Workloads.CartPlan.Prefix, StringComparison.Ordinal)
             || stored.Key.ToString().Contains(Workloads.BankPlan.Prefix, StringComparison.Ordinal)
+            || stored.Key.ToString().Contains(Workloads.OrderPlan.Prefix, StringComparison.Ordinal)
             || stored.Key.ToString().Contains(Workloads.ExpiryClient.Prefix, StringComparison.Ordinal)
         )
         {

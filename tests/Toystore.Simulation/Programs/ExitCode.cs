@@ -47,6 +47,8 @@ internal static class ExitCode
             FailureKind.Agreement => 25,
             FailureKind.Level => 26,
             FailureKind.Availability => 27,
+            FailureKind.Linearizability => 28,
+            FailureKind.Unchecked => 29,
             _ => throw new ArgumentOutOfRangeException(
                 nameof(kind),
                 kind,

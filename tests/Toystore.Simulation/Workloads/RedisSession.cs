@@ -14,10 +14,16 @@ internal sealed class RedisSession(IClusterUnderTest cluster, int node) : TimePr
     /// <summary>Runs a command or a transaction. An answer without a quorum is marked.</summary>
     public ValueTask<Reply> RunAsync(NodeEngine engine, Job job)
     {
-        var (keys, request) = (new SessionKeys(new ClientState(), engine.Store, Find, int.MaxValue, this), job.Commands[0]);
+        var (keys, request) = (KeysOf(engine), job.Commands[0]);
         return job.IsTransaction || keys.PathOf(request.Command!, request) != CommandPath.AnyOwner
             ? engine.Commands.RunAsync(job, marksStale: true)
             : request.Command!.RunAnywhereAsync!(keys, request);
+    }
+
+    /// <summary>Returns the keys as a new connection uses them.</summary>
+    public SessionKeys KeysOf(NodeEngine engine)
+    {
+        return new SessionKeys(new ClientState(), engine.Store, Find, int.MaxValue, this);
 
         CommandRouter Find(bool writes, out Reply? problem)
         {

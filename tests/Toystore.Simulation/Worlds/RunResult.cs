@@ -63,6 +63,12 @@ internal enum FailureKind
 
     /// <summary>A side of a partition refuses a request that it is promised to serve.</summary>
     Availability,
+
+    /// <summary>One Redis server could not have given the answers that clients got.</summary>
+    Linearizability,
+
+    /// <summary>The search for an order of a history ran out of budget.</summary>
+    Unchecked,
 }
 
 /// <summary>What a run came to.</summary>

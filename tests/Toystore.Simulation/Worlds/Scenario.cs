@@ -1,5 +1,6 @@
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Histories;
+using Toystore.Simulation.Linearizability;
 using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
@@ -15,6 +16,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     private readonly FaultDriver _faults = new(world);
     private readonly Reshaping _reshaping = new(world, world.For("reshaping"));
     private readonly Upgrades _upgrades = new(world, world.For("upgrades"));
+    private readonly OrderClients? _ordered = world.Shape.Order is { } order ? new(world, order) : null;
     private bool _isOver;
 
     /// <summary>What happened.</summary>
@@ -35,6 +37,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
                         (IsRead: request.Kind is BankKind.Audit or BankKind.Get, request.Told)
                     )
                 )
+                .Concat((_ordered?.Calls ?? []).Select(static call => (IsRead: !call.Request.Writes, Told: ToldOf(call))))
                 .ToLookup(static each => each);
             return new RunFigures(
                 history.Writes.Done + commands[(false, Told.Done)].Count(),
@@ -84,7 +87,11 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         var expiries = world.Shape.HasWatchers ? new ExpiryClient(world) : null;
         var expiring = expiries?.RunAsync(workload.Until) ?? Task.CompletedTask;
         var backingUp = backups?.RunAsync(() => working.IsCompleted) ?? Task.CompletedTask;
-        var shopping = Task.WhenAll(ShopAsync(workload.Until), BankAsync(workload.Until));
+        var shopping = Task.WhenAll(
+            ShopAsync(workload.Until),
+            BankAsync(workload.Until),
+            _ordered?.RunAsync(workload.Until) ?? Task.CompletedTask
+        );
         await working;
         await shopping;
         await _faults.EndAsync();
@@ -106,6 +113,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await copying;
         await (expiries?.EndAsync() ?? Task.CompletedTask);
         await expiring;
+        await (_ordered?.EndAsync() ?? Task.CompletedTask);
         await world.Oracles.EndAsync();
         await (backups?.EndAsync() ?? Task.CompletedTask);
         foreach (var node in world.Nodes)
@@ -113,6 +121,14 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await node.StopAsync();
         }
     }
+
+    private static Told ToldOf(Call call) =>
+        call.Outcome switch
+        {
+            CallOutcome.Done => Told.Done,
+            CallOutcome.Refused => Told.NotDone,
+            _ => Told.Unknown,
+        };
 
     private Task ShopAsync(long until) =>
         world.Shape.Carts is { } plan

@@ -92,6 +92,15 @@ internal sealed record Shape
     /// <summary>From this seed on watchers keep copies of the store.</summary>
     public const ulong FirstWatching = 27_000_000;
 
+    /// <summary>From this seed on histories of atomic operations must be linearizable.</summary>
+    public const ulong FirstOrdered = 29_000_000;
+
+    /// <summary>From this seed on these histories mix all kinds of command, and a pipeline must keep its order within each slot.</summary>
+    public const ulong FirstOrderedBySlot = 30_000_000;
+
+    /// <summary>From this seed on commands must be whole, and pipelines in order, across slots too.</summary>
+    public const ulong FirstOrderedWholly = 31_000_000;
+
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
@@ -122,6 +131,9 @@ internal sealed record Shape
 
     /// <summary>What clients do to the accounts of a bank; null if there is none.</summary>
     public BankPlan? Bank { get; init; }
+
+    /// <summary>The work of the clients whose histories must be linearizable; null if there are none.</summary>
+    public OrderPlan? Order { get; init; }
 
     /// <summary>True if the run begins with a <see cref="TroubledLeader"/>.</summary>
     public bool TroublesLeader { get; init; }
@@ -196,6 +208,9 @@ internal sealed record Shape
 
     /// <summary>Kinds of faults of this run.</summary>
     public IReadOnlyList<FaultKind> FaultKinds { get; init; } = [];
+
+    /// <summary>True if the run has at most one fault, which hits the <see cref="Victim"/>.</summary>
+    public bool HasOneFault { get; init; }
 
     /// <summary>The mean pause between two faults.</summary>
     public TimeSpan FaultPause { get; init; } = TimeSpan.FromMilliseconds(200);
@@ -297,6 +312,11 @@ internal sealed record Shape
             shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
         }
 
+        if (seed >= FirstOrdered)
+        {
+            return Themes.Order(shape, Chance.For(seed, "one order"), seed);
+        }
+
         if (seed >= FirstWatching)
         {
             return Themes.Watch(shape, seed);
@@ -381,7 +401,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

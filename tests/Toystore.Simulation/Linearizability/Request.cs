@@ -1,0 +1,77 @@
+using System.Globalization;
+
+namespace Toystore.Simulation.Linearizability;
+
+/// <summary>The ways in which a client sends commands that take effect together.</summary>
+internal enum RequestForm
+{
+    Command,
+    Transaction,
+    Script,
+}
+
+/// <summary>A command, transaction or script: <c>GET a</c>, <c>MULTI GET a; DEL b</c> or <c>EVAL GET a; DEL b</c>.</summary>
+internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Commands)
+{
+    // Each command stands in ARGV behind the number of its words.
+    private const string Script = """
+        local replies, at = {}, 1
+        while at <= #ARGV do
+          local last = at + tonumber(ARGV[at])
+          replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, last))
+          at = last + 1
+        end
+        return replies
+        """;
+
+    public IReadOnlyList<string> Keys { get; } = [.. Commands.SelectMany(static command => command.Keys).Distinct()];
+
+    /// <summary>The keys that the request may change.</summary>
+    public IEnumerable<string> WrittenKeys => Commands.Where(static command => command.Writes).SelectMany(static command => command.Keys);
+
+    public bool Writes => WrittenKeys.Any();
+
+    /// <inheritdoc cref="RedisCommand.IsPlain"/>
+    public bool IsPlain => Form == RequestForm.Command && Commands[0].IsPlain;
+
+    public static Request Parse(string text)
+    {
+        var (form, commands) = text.Split(' ', 2) switch
+        {
+            ["MULTI", var rest] => (RequestForm.Transaction, rest),
+            ["EVAL", var rest] => (RequestForm.Script, rest),
+            _ => (RequestForm.Command, text),
+        };
+        return new Request(form, [.. commands.Split("; ").Select(static command => new RedisCommand(command.Split(' ')))]);
+    }
+
+    /// <summary>Returns the words of the commands to send. The caller puts a transaction between <c>MULTI</c> and <c>EXEC</c>.</summary>
+    public IReadOnlyList<string[]> ToSend()
+    {
+        if (Form != RequestForm.Script)
+        {
+            return [.. Commands.Select(static command => command.Words)];
+        }
+
+        var arguments = Commands.SelectMany(static command => command.Words.Prepend(TextOf(command.Words.Length)));
+        string[] words = ["EVAL", Script, TextOf(Keys.Count), .. Keys, .. arguments];
+        return [words];
+
+        static string TextOf(int number) => number.ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <inheritdoc cref="RedisCommand.Normalize"/>
+    public Answer Normalize(Answer answer) =>
+        Form == RequestForm.Command ? Commands[0].Normalize(answer)
+        : answer.Items?.Count == Commands.Count
+            ? Answer.Array(Commands.Zip(answer.Items, static (command, item) => command.Normalize(item)))
+        : answer;
+
+    public override string ToString() =>
+        Form switch
+        {
+            RequestForm.Transaction => $"MULTI {string.Join("; ", Commands)}",
+            RequestForm.Script => $"EVAL {string.Join("; ", Commands)}",
+            _ => Commands[0].ToString(),
+        };
+}

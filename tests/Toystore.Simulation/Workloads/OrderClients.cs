@@ -1,0 +1,155 @@
+using System.Globalization;
+using System.Text;
+using Toystore.Commands;
+using Toystore.Simulation.Chances;
+using Toystore.Simulation.Linearizability;
+using Toystore.Simulation.Scheduling;
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Workloads;
+
+/// <summary>
+/// Redis clients that contend for a few keys. Their histories must be linearizable (<see cref="OrderSearch"/>). Errors alone would satisfy
+/// that, so every request must succeed in a run without faults, and every key must be readable at the end of any run. If only one
+/// node fails, no write at another node may end as unknown, except a plain <c>SET</c>.
+/// </summary>
+internal sealed class OrderClients(World world, OrderPlan plan)
+{
+    private const int AuditTries = 30;
+
+    private readonly List<Episode> _episodes = [];
+
+    public IEnumerable<Call> Calls => _episodes.SelectMany(static episode => episode.Calls);
+
+    private TimeSpan Now => TimeSpan.FromTicks(world.Loop.Now);
+
+    /// <summary>Sends pipelines to any node, until the world's time has come.</summary>
+    public Task RunAsync(long until) =>
+        Task.WhenAll(
+            Enumerable.Range(0, plan.Clients).Select(client => RunAsync($"o{client}", world.For($"order client {client}"), until))
+        );
+
+    /// <summary>Reads all keys after the faults have ended, and checks the histories.</summary>
+    public async Task EndAsync()
+    {
+        var chance = world.For("order audit");
+        foreach (var episode in _episodes)
+        {
+            foreach (var request in episode.Audit())
+            {
+                await AuditAsync(episode, request, chance);
+            }
+
+            var (verdict, explanation) = OrderSearch.Check(episode.Calls, plan.Mix.Scope);
+            if (verdict != Verdict.Linearizable)
+            {
+                var kind = verdict == Verdict.OutOfBudget ? FailureKind.Unchecked : FailureKind.Linearizability;
+                world.Violations.Add(kind, nameof(OrderSearch), explanation);
+                return;
+            }
+
+            world.Trace.Note("order", explanation);
+        }
+    }
+
+    private static Answer AnswerOf(Reply reply) =>
+        reply switch
+        {
+            Reply.Simple(var text) => new Answer(text),
+            Reply.Error(var text) => Answer.Error(text),
+            Reply.Integer(var number) => Answer.Integer(number),
+            Reply.Bulk(var bytes) => Answer.Bulk(Encoding.UTF8.GetString(bytes.Span)),
+            Reply.Double(var number) => Answer.Bulk(number.ToString(CultureInfo.InvariantCulture)),
+            Reply.Null or Reply.NullArray => Answer.Nil,
+            Reply.Array(var items) => Answer.Array(items.Select(AnswerOf)),
+            Reply.Map(var items) => Answer.Array(items.Select(AnswerOf)),
+            Reply.Set(var items) => Answer.Array(items.Select(AnswerOf)),
+            Reply.Pairs(var items) => Answer.Array(items.Select(AnswerOf)),
+            Reply.Either(var inVersion2, _) => AnswerOf(inVersion2),
+            _ => throw new InvalidOperationException($"{reply} is no reply for a client"),
+        };
+
+    private async Task RunAsync(string name, Chance chance, long until)
+    {
+        while (world.Loop.Now < until)
+        {
+            var untilBeat = TimeSpan.FromTicks(plan.Beat.Ticks - (world.Loop.Now % plan.Beat.Ticks));
+            await world.Loop.PassAsync(untilBeat + chance.Exponential(2 * (world.Shape.WireDelay + world.Shape.SyncDelay)));
+            var node = chance.Next(world.Nodes.Count);
+            for (var left = chance.Next(1, 3); left > 0 && world.IsUp(node); left--)
+            {
+                await SendAsync(node, CurrentEpisode().BeginPipeline(name, Now));
+            }
+        }
+    }
+
+    private Episode CurrentEpisode()
+    {
+        if (_episodes is [] or [.., { IsFull: true }])
+        {
+            var name = $"{OrderPlan.Prefix}{_episodes.Count}";
+            _episodes.Add(new Episode(plan.Mix, name, world.For(name)));
+        }
+
+        return _episodes[^1];
+    }
+
+    private async Task AuditAsync(Episode episode, Request request, Chance chance)
+    {
+        for (var tries = 0; tries < AuditTries; tries++)
+        {
+            var call = episode.Begin("last", request, Now);
+            await SendAsync(chance.Pick(world.Nodes.FindAll(static node => node.IsUp)).Index, [call]);
+            if (call.Outcome == CallOutcome.Done)
+            {
+                return;
+            }
+
+            await world.Loop.PassAsync(TimeSpan.FromSeconds(2));
+        }
+
+        world.Violations.Add(FailureKind.Convergence, nameof(OrderClients), $"A request still fails after the faults: {episode.Calls[^1]}");
+    }
+
+    private async Task SendAsync(int node, List<Call> pipeline)
+    {
+        pipeline.ForEach(call => world.Trace.Note(call.Connection, $"asks {world.Nodes[node].Id} for {call.Request}"));
+        await world.AskNodeAsync(
+            node,
+            async engine =>
+            {
+                var connection = new RedisPipeline(engine, new RedisSession(world, node).KeysOf(engine));
+                await connection.RunAsync(pipeline, (call, reply) => EventLoop.Outside(() => End(call, reply, node)));
+                return true;
+            },
+            whenGone: false
+        );
+        foreach (var call in pipeline.Where(static call => call.Answered is null))
+        {
+            End(call, Errors.MaybeDone("the process has ended"), node);
+        }
+
+        await world.Loop.PassAsync(TimeSpan.FromMicroseconds(1)); // calls that share a moment count as concurrent
+    }
+
+    private void End(Call call, Reply reply, int node)
+    {
+        call.End(AnswerOf(reply), Now);
+        var told = reply is Reply.Error(var text) ? $"{call} ({text})" : call.ToString();
+        world.Trace.Note(call.Connection, $"is told {told}");
+        if (call.Outcome != CallOutcome.Done && world.Shape.FaultKinds.Count == 0)
+        {
+            world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request failed in a healthy cluster: {told}");
+        }
+
+        var isSpared = world.Shape.HasOneFault && node != world.Shape.Victim;
+        if (isSpared && call is { Outcome: CallOutcome.Unknown, Request: { Writes: true, IsPlain: false } })
+        {
+            world.Violations.Add(
+                FailureKind.Availability,
+                nameof(OrderClients),
+                $"A write lost its reply when another node failed: {told}"
+            );
+        }
+    }
+}
