@@ -50,6 +50,16 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
         return pending.Result;
     }
 
+    /// <summary>Runs a job, and then its follow-up if the reply calls for that.</summary>
+    public async ValueTask<Reply> RunAsync(Slot? slot, Job job, IFollowUp followUp)
+    {
+        var reply = await RunAsync(slot, job);
+        return followUp.Follows(job, reply) ? await followUp.RunAsync(job, reply) : reply;
+    }
+
+    /// <summary>Runs the steps of a job that no single leader can run. The steps must have no <see cref="Job.Client"/>.</summary>
+    public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps) => steps();
+
     /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
     public ValueTask<Reply> RunBesideAsync(Slot slot, Job job)
     {
