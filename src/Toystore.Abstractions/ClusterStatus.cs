@@ -32,6 +32,10 @@ public sealed record ClusterStatus(
     /// </summary>
     public int Level { get; init; }
 
+    /// <summary>The cluster's settings, <c>order</c> and <c>without-majority</c>, by name; null below level 7.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
+
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
 

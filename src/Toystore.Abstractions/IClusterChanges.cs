@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Toystore;
 
 /// <summary>
@@ -48,10 +50,11 @@ public sealed record ChangeOrder(IReadOnlyList<ClusterChange> Changes)
 /// member stays after all), <c>remove</c> (a member is removed, and its data counts as lost), <c>replace</c> (<see cref="By"/> takes over
 /// the copies of a member: another member, or a node that joins with this change and has the properties of <c>join</c>), <c>weight</c>
 /// (<see cref="Weight"/>), <c>zone</c> (<see cref="Zone"/>), <c>address</c> (<see cref="Peer"/>, <see cref="Http"/>, <see cref="Redis"/>),
+/// <c>set</c> (the cluster's <see cref="Setting"/> gets <see cref="Value"/>: alone and without a node),
 /// <c>level</c> (the cluster is raised to <see cref="Level"/>, or certainly stays there: alone and without a node) or <c>cancel</c> (undoes
 /// the last change that is still in progress: only to be planned, alone and without a node; then order the
 /// <see cref="ChangeReport.Changes"/> that the plan names).</param>
-/// <param name="Node">The id of the node to change, like <c>n2</c>; null for <c>cancel</c> and <c>level</c> only.</param>
+/// <param name="Node">The id of the node to change, like <c>n2</c>; null for <c>cancel</c>, <c>level</c> and <c>set</c> only.</param>
 public sealed record ClusterChange(string What, string? Node = null)
 {
     /// <summary>The id of the node that takes over, for <c>replace</c>.</summary>
@@ -80,6 +83,14 @@ public sealed record ClusterChange(string What, string? Node = null)
 
     /// <summary>The cluster's new level, for <c>level</c>.</summary>
     public int? Level { get; init; }
+
+    /// <summary>The name of a setting, for <c>set</c>: <c>order</c> or <c>without-majority</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Setting { get; init; }
+
+    /// <summary>The setting's new value: <c>all</c> or <c>slot</c> for the order, and otherwise <c>merge</c> or <c>refuse</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Value { get; init; }
 }
 
 /// <summary>The outcome of an order.</summary>

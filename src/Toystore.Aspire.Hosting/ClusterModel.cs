@@ -70,6 +70,7 @@ internal static class ClusterModel
             .WithEnvironment("TOYSTORE_CLUSTER_ID", clusterId.ToString())
             .WithEnvironment("TOYSTORE_ID", IdOf(cluster.Resource.Nodes.Count - 1))
             .WithEnvironment("TOYSTORE_REDIS_MODE", "standalone")
+            .WithEnvironment("TOYSTORE_INITIAL_ORDER", "all")
             .WithEnvironment("TOYSTORE_STALE_READS", "on")
             .WithEnvironment("TOYSTORE_POLICIES", "=replace;cache:=lww")
             .WithHttpHealthCheck("/health/ready", endpointName: ToystoreResource.Http)

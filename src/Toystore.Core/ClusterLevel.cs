@@ -47,6 +47,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which a leader runs the listings, flushes, <c>OBJECT</c> and <c>MEMORY</c> of a transaction.</summary>
     public const int OfListingJobs = 7;
 
+    /// <summary>The level from which on all Redis commands share one order, and the topology has settings.</summary>
+    public const int OfOneOrder = 7;
+
     /// <summary>The newest level that this release knows.</summary>
     public const int Newest = 7;
 
@@ -73,7 +76,7 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
             OfBallots =>
                 "Atomic operations stay atomic when nodes fail or the network is partitioned. Transactions and scripts can use keys of any slots. "
                     + "Redis clients get sixteen databases, fields that expire, and the commands of Redis 8.4.",
-            OfDatabaseRights => "Users can be limited to some databases.",
+            OfOneOrder => "While a majority is reachable, Redis commands act as on one server. Users can be limited to some databases.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }

@@ -134,6 +134,12 @@ internal static class OptionsReader
             found.Add($"Members must name a member of the cluster that this node joins; it has only {options.NodeId}, this node.");
         }
 
+        var settings = new ClusterSettings(options.InitialOrder, options.InitialWithoutMajority);
+        if (!settings.IsValid)
+        {
+            found.Add("InitialOrder must be Slot or All, and InitialWithoutMajority must be Merge or Refuse.");
+        }
+
         if (found.Count == 0)
         {
             found.AddRange(Topology.Problems(cluster, members, quorums, rules));
@@ -148,6 +154,7 @@ internal static class OptionsReader
                     ListenPeer = listen,
                     Keys = keys,
                     Swim = swim,
+                    SettingsToFound = settings,
                 }
             : null;
     }

@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
 using Toystore.Node.Membership;
@@ -95,6 +96,14 @@ public sealed class ToystoreOptions
     /// read fails.
     /// </summary>
     public bool StaleReads { get; set; }
+
+    /// <summary>
+    /// The setting <c>order</c> of a new cluster. An existing cluster keeps its own (<see cref="IClusterChanges"/>). Default: by slot.
+    /// </summary>
+    public CommandOrder InitialOrder { get; set; }
+
+    /// <summary>The setting <c>without-majority</c> of a new cluster. Default: writes merge.</summary>
+    public WithoutMajority InitialWithoutMajority { get; set; }
 
     /// <summary>The kind of server that Redis clients see (docs/redis.md). Default: a node of a Redis Cluster.</summary>
     public RedisMode RedisMode { get; set; }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Endpoint = Toystore.Core.Placement.Endpoint;
 
@@ -32,6 +33,7 @@ public sealed class ToystoreTestNode : IAsyncDisposable
                     StoreKind.Memory,
                     RedisMode.Standalone
                 );
+                options.InitialOrder = CommandOrder.All;
                 options.Members.Add(
                     new MemberOptions
                     {

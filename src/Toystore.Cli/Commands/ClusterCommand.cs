@@ -40,6 +40,8 @@ internal static class ClusterCommand
                 )
             ),
             Moves(shared, terminal),
+            ClusterSettingCommands.Show(shared, terminal),
+            ClusterSettingCommands.Set(shared, terminal),
             UpgradeCommand.Create(shared, terminal),
         };
     }

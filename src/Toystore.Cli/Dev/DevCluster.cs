@@ -62,6 +62,7 @@ internal sealed record DevCluster(
         {
             StaleReads = "on",
             RedisMode = "standalone",
+            InitialOrder = "all",
         };
 
     /// <summary>The setting <c>--stale-reads</c>; null if the file does not have it.</summary>
@@ -69,6 +70,9 @@ internal sealed record DevCluster(
 
     /// <summary>The setting <c>--redis-mode</c>; null if the file does not have it. The nodes then have no Sentinel ports either.</summary>
     public string? RedisMode { get; init; }
+
+    /// <summary>The setting <c>--initial-order</c>; null if the file does not have it.</summary>
+    public string? InitialOrder { get; init; }
 
     /// <summary>The offset that was added to the port numbers; null if the file was edited to give the nodes other ports.</summary>
     [JsonIgnore]

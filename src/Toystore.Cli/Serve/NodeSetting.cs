@@ -1,8 +1,10 @@
 using System.Globalization;
 using Toystore.Cli.Backup;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
+using Toystore.Node.Cluster;
 
 namespace Toystore.Cli.Serve;
 
@@ -52,6 +54,20 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             "If a read cannot get R answers, answer it from the reachable owners, although the answer may be stale. [default: off]",
             ["off", "on"],
             (options, choice) => options.StaleReads = choice == 1
+        ),
+        OneOf(
+            "initial-order",
+            "Whether the Redis commands of a new cluster are atomic and ordered within each slot, or across all. "
+                + "`toystore cluster set` changes it later. [default: slot]",
+            ClusterSetting.Order.Values,
+            (options, choice) => options.InitialOrder = (CommandOrder)choice
+        ),
+        OneOf(
+            "initial-without-majority",
+            "Whether a new cluster lets plain and merging Redis writes go on without a majority. "
+                + "`toystore cluster set` changes it later. [default: merge]",
+            ClusterSetting.WithoutMajority.Values,
+            (options, choice) => options.InitialWithoutMajority = (WithoutMajority)choice
         ),
         OneOf(
             "redis-mode",

@@ -31,10 +31,12 @@ public sealed class Topology
         FormerMember[] former,
         ConflictPolicies policies,
         Placements placements,
-        AccessSection access
+        AccessSection access,
+        ClusterSettings settings
     )
     {
         Access = access;
+        Settings = settings;
         (ClusterId, Level, Epoch, Quorums, _members, _membersSince, _former, Policies, Placements) = (
             cluster,
             level,
@@ -74,6 +76,9 @@ public sealed class Topology
     /// The former members, ascending by when they went, then by id: the last <see cref="FormerMax"/>, and those that owners still include.
     /// </summary>
     public ReadOnlySpan<FormerMember> Former => _former;
+
+    /// <summary>The cluster's settings; the defaults below <see cref="ClusterLevel.OfOneOrder"/>.</summary>
+    public ClusterSettings Settings { get; }
 
     /// <summary>The conflict policies by prefix of the key.</summary>
     public ConflictPolicies Policies { get; }
@@ -147,7 +152,8 @@ public sealed class Topology
             [],
             new ConflictPolicies(policies),
             Placements.Settled(owners, 1),
-            AccessSection.Empty
+            AccessSection.Empty,
+            settings: default
         );
     }
 
@@ -188,7 +194,8 @@ public sealed class Topology
                 _former,
                 Policies.Rules.ToArray(),
                 Placements,
-                Access
+                Access,
+                Settings
             )!
             : throw new ArgumentException("A cluster is founded by its first document, at a level that the release knows.", nameof(level));
 
@@ -208,7 +215,8 @@ public sealed class Topology
                 _former,
                 Policies.Rules.ToArray(),
                 Placements,
-                Access
+                Access,
+                Settings
             )!
             : throw new ArgumentException("A cluster is raised to a later level that the release knows.", nameof(level));
     }
@@ -342,7 +350,8 @@ public sealed class Topology
             _former,
             other.Policies.Rules.ToArray(),
             Placements,
-            Access
+            Access,
+            Settings
         ) ?? throw new InvariantException("the settings of a valid document are valid");
     }
 
@@ -361,12 +370,14 @@ public sealed class Topology
         FormerMember[] former,
         PolicyRule[] policies,
         Placements placements,
-        AccessSection access
+        AccessSection access,
+        ClusterSettings settings
     )
     {
         var isValid =
             epoch is { Lineage: not 0, Number: not 0 }
             && (access.Key is null || level.Number >= ClusterLevel.OfAccess)
+            && (level.Number >= ClusterLevel.OfOneOrder ? settings.IsValid : settings == default)
             && (
                 level == ClusterLevel.Unraised
                 || (level.Number is > ClusterLevel.First and <= ClusterLevel.Newest && level.Since > 0 && level.Since <= epoch.Number)
@@ -385,7 +396,8 @@ public sealed class Topology
                 former,
                 new ConflictPolicies(policies),
                 placements,
-                access
+                access,
+                settings
             )
             : null;
     }
@@ -399,7 +411,7 @@ public sealed class Topology
         ConflictPolicies policies,
         Placements placements
     ) =>
-        FromParts(ClusterId, Level, epoch, Quorums, members, membersSince, former, policies.Rules.ToArray(), placements, Access)
+        FromParts(ClusterId, Level, epoch, Quorums, members, membersSince, former, policies.Rules.ToArray(), placements, Access, Settings)
         ?? throw new InvariantException("what a change makes of a document is a valid document");
 
     /// <summary>Returns the next document, with other users. The cluster must be at <see cref="ClusterLevel.OfAccess"/>.</summary>
@@ -414,8 +426,25 @@ public sealed class Topology
             _former,
             Policies.Rules.ToArray(),
             Placements,
-            access
+            access,
+            Settings
         ) ?? throw new InvariantException("users are added at their level");
+
+    /// <summary>Returns the same document with other settings. The cluster must be at <see cref="ClusterLevel.OfOneOrder"/>.</summary>
+    internal Topology With(ClusterSettings settings) =>
+        FromParts(
+            ClusterId,
+            Level,
+            Epoch,
+            Quorums,
+            _members,
+            _membersSince,
+            _former,
+            Policies.Rules.ToArray(),
+            Placements,
+            Access,
+            settings
+        ) ?? throw new InvariantException("settings are changed at their level");
 
     /// <summary>Returns the lineage that a cluster begins with.</summary>
     internal static ulong FirstLineage(ClusterId cluster)

@@ -14,6 +14,7 @@ namespace Toystore.Core.Placement;
 /// <code>
 /// 1           version
 /// 1 v         level, and since which document: from version 3 on
+/// 1 1         order, without-majority: from level 7 on
 /// 16          cluster id (big-endian, as it is written)
 /// 8 8         epoch: lineage, number
 /// 1 1 1       N, R, W
@@ -50,6 +51,12 @@ public static class TopologyCodec
         var buffer = new ArrayBufferWriter<byte>(BytesUsual);
         var writer = new ByteWriter(buffer);
         WriteLevel(writer, topology.Level, hasAccess: topology.Access.Key is not null);
+        if (topology.Level.Number >= ClusterLevel.OfOneOrder)
+        {
+            writer.U8((byte)topology.Settings.Order);
+            writer.U8((byte)topology.Settings.WithoutMajority);
+        }
+
         Span<byte> cluster = stackalloc byte[16];
         _ = topology.ClusterId.Value.TryWriteBytes(cluster, bigEndian: true, out _);
         writer.Bytes(cluster);
@@ -80,6 +87,10 @@ public static class TopologyCodec
 
         var reader = new ByteReader(bytes);
         var level = ReadLevel(ref reader);
+        var settings =
+            level.Number >= ClusterLevel.OfOneOrder
+                ? new ClusterSettings((CommandOrder)reader.U8(), (WithoutMajority)reader.U8())
+                : default;
         var cluster = reader.Take(16);
         var epoch = new Epoch(reader.U64(), reader.U64());
         var quorums = new Quorums(reader.U8(), reader.U8(), reader.U8());
@@ -105,7 +116,8 @@ public static class TopologyCodec
             former,
             rules,
             placements,
-            access
+            access,
+            settings
         );
 
         // Bytes that are a second way to write the same document are found here, once and for all.

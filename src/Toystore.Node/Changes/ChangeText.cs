@@ -66,7 +66,7 @@ internal static class ChangeText
             "zone" => new TopologyChange.Rezone(node, change.Zone ?? Missing<string>($"Give a zone for {node}.", problems) ?? ""),
             "address" => ReadAddress(node, change, topology.Member(node), problems),
             _ => Missing<TopologyChange>(
-                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, level or cancel.",
+                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, level, set or cancel.",
                 problems
             ),
         };

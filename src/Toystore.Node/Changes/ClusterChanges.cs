@@ -25,6 +25,7 @@ internal sealed class ClusterChanges(
 
     private readonly MovePace _pace = new(time);
     private readonly LevelChange _level = new(agreement, view, time);
+    private readonly SettingChange _setting = new(agreement, new OperatorDecisions(agreement, time));
 
     /// <inheritdoc/>
     public async ValueTask<ChangeReport> ChangeAsync(ChangeOrder order, CancellationToken cancellationToken = default)
@@ -38,6 +39,11 @@ internal sealed class ClusterChanges(
         if (changes.Any(change => change.What == "level"))
         {
             return await _level.OrderAsync(order, last, cancellationToken);
+        }
+
+        if (changes.Any(change => change.What == "set"))
+        {
+            return await _setting.OrderAsync(order, last, cancellationToken);
         }
 
         if (changes.Any(change => change.What == "cancel"))
@@ -142,13 +148,7 @@ internal sealed class ClusterChanges(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new ChangeReport(
-                false,
-                "The acceptors did not agree in time, but may still do so. `toystore topology show` lists them and who is down. Repeat the command when they are back.",
-                last.Epoch.ToString(),
-                changes,
-                plan
-            );
+            return new ChangeReport(false, OperatorDecisions.Undecided, last.Epoch.ToString(), changes, plan);
         }
     }
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
-using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Changes;
 
@@ -19,10 +18,7 @@ namespace Toystore.Node.Changes;
 /// <param name="time">The clock.</param>
 internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView?> view, TimeProvider time)
 {
-    // Applies to the raise, and again to the decision that follows one of unknown outcome. Clients wait a little longer than both together.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
+    private readonly OperatorDecisions _decisions = new(agreement, time);
 
     /// <summary>Carries out an order to change the level, or plans it.</summary>
     public async ValueTask<ChangeReport> OrderAsync(ChangeOrder order, Topology last, CancellationToken cancellationToken)
@@ -88,7 +84,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
 
     private async ValueTask<ChangeReport> RaiseAsync(int now, int wanted, string brings, CancellationToken cancellationToken)
     {
-        var outcome = await DecideAsync(
+        var outcome = await _decisions.DecideAsync(
             $"The cluster is at level {wanted}. {brings}",
             edition =>
                 edition.Topology.Level.Number >= wanted
@@ -116,22 +112,8 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return Report(false, problem, now);
         }
 
-        await SpreadAsync(outcome.Newest!.Topology.Epoch, cancellationToken);
+        await _decisions.SpreadAsync(outcome.Newest!.Topology.Epoch, cancellationToken);
         return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to a release before this one.", wanted);
-    }
-
-    // Waits for the reachable members, so that an operator who then uses the new level at any of them is not told that it is too early.
-    private async ValueTask SpreadAsync(Epoch raised, CancellationToken cancellationToken)
-    {
-        var until = Deadline.After(Patience, time);
-        bool isThere;
-        do
-        {
-            isThere = (await agreement.HearAsync(cancellationToken)).Values.All(word =>
-                word.Newest.Lineage != raised.Lineage || word.Newest.Number >= raised.Number
-            );
-            await Task.Delay(BetweenLooks, time, cancellationToken); // a member uses a topology a moment after it has received it
-        } while (!isThere && !until.HasPassed(time));
     }
 
     // Makes certain that no raise proposed earlier can still come through. Each order decides on a topology of its own: there may have been
@@ -142,7 +124,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             CultureInfo.InvariantCulture,
             $"The cluster stays at level {now}, as ordered at {time.GetUtcNow():yyyy-MM-dd HH:mm:ss.fffffff}Z."
         );
-        var outcome = await DecideAsync(
+        var outcome = await _decisions.DecideAsync(
             what,
             edition =>
                 edition.Topology.Level.Number > now
@@ -161,25 +143,6 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
                 $"{outcome?.Problem} The level may still be raised. Do not start an older release on any node until `toystore cluster upgrade --cancel` or `--finish` has succeeded. `toystore topology show` lists the acceptors that are down.".Trim(),
                 now
             );
-    }
-
-    // Null if the outcome is unknown.
-    private async ValueTask<TopologyOutcome?> DecideAsync(
-        string what,
-        Func<Edition, TopologyVerdict> change,
-        CancellationToken cancellationToken
-    )
-    {
-        using var limit = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        try
-        {
-            return await agreement.ChangeAsync(what, change, either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return null;
-        }
     }
 
     private ChangeReport Report(bool isDone, string summary, int level) =>

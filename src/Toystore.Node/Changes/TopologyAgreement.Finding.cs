@@ -135,6 +135,11 @@ internal sealed partial class TopologyAgreement
                 $"The cluster was founded by {string.Join(", ", seeds.Nodes.ToArray())}.",
                 LevelFor(seeds)
             );
+            if (edition.Topology.Level.Number >= ClusterLevel.OfOneOrder && _setup.SettingsToFound != default)
+            {
+                edition = edition with { Topology = edition.Topology.With(_setup.SettingsToFound) };
+            }
+
             return Decree.First(seeds, topology.Epoch.Lineage, AcceptorChoice.Choose([], Candidates(topology, disks)), edition.Encode());
         }
     }

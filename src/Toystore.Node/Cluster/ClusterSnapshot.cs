@@ -41,6 +41,15 @@ internal sealed record ClusterSnapshot(NodeId Self, Topology Topology, Ring Ring
     /// <summary>True if atomic operations are voted on.</summary>
     public bool HasBallots => Topology.Level.Number >= ClusterLevel.OfBallots;
 
+    /// <summary>True if all Redis commands share one order while their keys have a majority.</summary>
+    public bool HasOneOrder => Topology.Level.Number >= ClusterLevel.OfOneOrder;
+
+    /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
+    public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All;
+
+    /// <summary>True if Redis clients get neither fallbacks nor stale reads.</summary>
+    public bool RefusesWithoutMajority => Topology.Settings.WithoutMajority == WithoutMajority.Refuse;
+
     /// <summary>True if this node owns a slot in any stage of a move.</summary>
     public bool Owns(Slot slot) => _owned.Length > 0 ? (_owned[slot.Index >> 6] & (1UL << slot.Index)) != 0 : PositionOfSelf(slot) >= 0;
 

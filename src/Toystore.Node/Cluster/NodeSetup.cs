@@ -32,6 +32,9 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// <summary>The level at which a cluster is founded, unless a seed runs a release that does not know it.</summary>
     public int LevelToFound { get; init; } = ClusterLevel.Newest;
 
+    /// <summary>The settings with which a cluster is founded, if its level has any.</summary>
+    public ClusterSettings SettingsToFound { get; init; }
+
     /// <summary>The timing options of membership (SWIM).</summary>
     public SwimOptions Swim { get; init; } = SwimOptions.Lan;
 

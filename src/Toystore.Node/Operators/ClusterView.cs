@@ -67,6 +67,7 @@ internal sealed class ClusterView(
         )
         {
             Level = snapshot.Topology.Level.Number,
+            Settings = snapshot.HasOneOrder ? ClusterSetting.Describe(snapshot.Topology.Settings) : null,
             Upgrade = UpgradeOf(snapshot, answers),
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };

@@ -113,7 +113,12 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
             ? await With(Change).Changes!.ChangeAsync(order, cancellationToken)
             : await OrderAsync(
                 Change,
-                string.Join(", ", order.Changes.Select(static change => $"{change.What} {change.Node}".TrimEnd())),
+                string.Join(
+                    ", ",
+                    order.Changes.Select(static change =>
+                        $"{change.What} {(change.What == "set" ? change.Setting : change.Node)} {change.Value}".TrimEnd()
+                    )
+                ),
                 () => cluster.Changes!.ChangeAsync(order, cancellationToken),
                 static report => report.Done
             );

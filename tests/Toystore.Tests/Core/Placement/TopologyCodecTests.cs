@@ -74,7 +74,8 @@ public sealed class TopologyCodecTests
                             [],
                             [],
                             Placements.Settled(table!, 3),
-                            AccessSection.Empty
+                            AccessSection.Empty,
+                            settings: default
                         )!
                     );
                 },
@@ -400,7 +401,8 @@ public sealed class TopologyCodecTests
                 Former,
                 [],
                 Placements,
-                AccessSection.Empty
+                AccessSection.Empty,
+                settings: default
             );
     }
 }

@@ -1,0 +1,64 @@
+using System.CommandLine;
+
+namespace Toystore.Cli.Commands;
+
+/// <summary><c>toystore cluster settings</c> and <c>set</c>: show and change the settings that belong to the cluster.</summary>
+internal static class ClusterSettingCommands
+{
+    public static Command Show(SharedOptions shared, Terminal terminal)
+    {
+        var command = new Command("settings", "Show the settings that `toystore cluster set` changes.");
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            if ((await client.StatusAsync(cancellationToken)).Settings is not { } settings)
+            {
+                await terminal.Error.WriteLineAsync("The cluster has no settings until it is upgraded: see `toystore cluster upgrade`.");
+                return ExitCode.Failed;
+            }
+
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, settings);
+                return ExitCode.Done;
+            }
+
+            foreach (var (name, value) in settings)
+            {
+                await terminal.Output.WriteLineAsync($"{name} {value}");
+            }
+
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    public static Command Set(SharedOptions shared, Terminal terminal)
+    {
+        var name = new Argument<string>("SETTING") { Description = "order or without-majority." };
+        var value = new Argument<string>("VALUE")
+        {
+            Description =
+                "For order: all makes Redis commands atomic and ordered across slots, and slot only within each. "
+                + "For without-majority: merge lets plain and merging Redis writes go on, and refuse does not.",
+        };
+        var command = new Command("set", "Change a setting of the whole cluster, while it runs.") { name, value };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var change = new ClusterChange("set") { Setting = parsed.GetValue(name), Value = parsed.GetValue(value) };
+            var report = await client.ChangeAsync(new ChangeOrder([change]), cancellationToken);
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+            }
+
+            return report.Done ? ExitCode.Done : ExitCode.Failed;
+        });
+        return command;
+    }
+}

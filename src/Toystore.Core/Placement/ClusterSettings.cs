@@ -1,0 +1,32 @@
+namespace Toystore.Core.Placement;
+
+/// <summary>
+/// The settings that the topology holds from <see cref="ClusterLevel.OfOneOrder"/> on. An operator can change them while the cluster runs.
+/// </summary>
+/// <param name="Order">The scope in which Redis commands are atomic and ordered.</param>
+/// <param name="WithoutMajority">The treatment of Redis commands whose keys have no reachable majority.</param>
+public readonly record struct ClusterSettings(CommandOrder Order, WithoutMajority WithoutMajority)
+{
+    /// <summary>True if each setting has one of its defined values.</summary>
+    internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority);
+}
+
+/// <summary>The scope in which a command of several keys is atomic, and in which a connection's commands keep their order.</summary>
+public enum CommandOrder
+{
+    /// <summary>Each slot by itself, so that writes scale out. Transactions and scripts are still atomic across slots.</summary>
+    Slot,
+
+    /// <summary>All slots, as on one Redis server. Commands that need this run at one node.</summary>
+    All,
+}
+
+/// <summary>The treatment of a Redis command whose keys have no reachable majority of their owners.</summary>
+public enum WithoutMajority
+{
+    /// <summary>Plain and merging writes go on, and merge later.</summary>
+    Merge,
+
+    /// <summary>The command is refused, even if it only reads.</summary>
+    Refuse,
+}
