@@ -30,7 +30,12 @@ internal sealed class CopyParts
         Known.VoteOf = Votes.VoteOf;
         Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log);
         var rules = new CopyRules(Mint, siblings, seams.Log) { Marks = Marks, Cluster = basis.Cluster };
-        Replica = new Replica(seams.Store, Mint, rules, Floors, Untidy, basis.Counters, seams.Log) { Known = Known, Life = Life };
+        Replica = new Replica(seams.Store, Mint, rules, Floors, Untidy, basis.Counters, seams.Log)
+        {
+            Known = Known,
+            Life = Life,
+            Holds = new HeldKeys(Known, basis.Random, basis.Wheel, seams.Time),
+        };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
         HintRoom = new HintRoom(HintLimits.BytesPerSecond, seams.Time, basis.Foreground);
@@ -106,6 +111,7 @@ internal sealed class CopyParts
         }
 
         await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
+        Replica.Holds.Load([]);
         if (_seams.Loss is not { } loss)
         {
             await Floors.LoadAsync(cancellationToken);

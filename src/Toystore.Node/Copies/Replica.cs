@@ -64,6 +64,9 @@ internal sealed partial class Replica(
     /// </summary>
     public HintStore? HintStore { get; set; }
 
+    /// <summary>The holds and notices on this node's keys. Those who read and write for clients check them.</summary>
+    public HeldKeys Holds { get; init; } = null!;
+
     /// <summary>The disk's record of unsynced writes; null if there is none.</summary>
     public DiskLife? Life { get; init; }
 

@@ -1,0 +1,269 @@
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Core.Voting;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+
+namespace Toystore.Node.Copies;
+
+/// <summary>
+/// This node's <see cref="KeyHolds"/>, safe to call from any thread (docs/protocols/holds.md). A free key costs at most a lookup, and no
+/// allocation.
+/// </summary>
+/// <remarks>
+/// Reads take no lock on their key, so callers bracket their use of a copy instead. A hold or a notice begins before the copy is read, and
+/// ends once the write can be read. A plain read begins with <see cref="Watch"/>, and asks afterwards whether the key has stayed free.
+/// </remarks>
+internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
+{
+    private const int StripeCount = 64;
+
+    private readonly Stripe[] _stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new Stripe())];
+    private readonly int[] _releases = new int[Slot.Count]; // by slot; raised under its stripe's lock, before a key shows as free
+    private readonly long _origin = time.GetTimestamp();
+    private volatile bool _isLoaded;
+
+    /// <summary>Raised when there may be a hold, after there was none. Handlers must be quick.</summary>
+    public event Action? HasHolds;
+
+    /// <summary>True if anything is held.</summary>
+    public bool AnyHolds => Array.Exists(_stripes, static stripe => stripe.HasHolds);
+
+    /// <summary>The time on the clock of the holds.</summary>
+    public Instant Now => new(time.GetElapsedTime(_origin).Ticks);
+
+    /// <summary>Holds the slots in which an earlier process may have held keys. No key is free before this call.</summary>
+    public void Load(IEnumerable<Slot> forgotten)
+    {
+        HoldSlots(forgotten);
+        _isLoaded = true;
+    }
+
+    /// <summary>Returns a name for a notice or a round; never 0.</summary>
+    public ulong NewName() => random.Next() | 1;
+
+    /// <summary>Returns the state of a key at this moment.</summary>
+    public HoldState StateOf(in StoreKey place)
+    {
+        if (IsUnsure(place.Slot))
+        {
+            return HoldState.Unsure;
+        }
+
+        var stripe = StripeOf(place.Slot);
+        if (!stripe.HasHolds)
+        {
+            return HoldState.Free;
+        }
+
+        var key = StoreOrder.HashOf(place.Key);
+        lock (stripe.Lock)
+        {
+            return stripe.Holds.StateOf(place.Slot, key);
+        }
+    }
+
+    /// <summary>Begins a read or a write of a copy.</summary>
+    public HoldWatch Watch(Slot slot) => new(Volatile.Read(ref _releases[slot.Index]));
+
+    /// <summary>Returns the state of a key, which is free only if it has been so ever since <see cref="Watch"/>.</summary>
+    public HoldState StateSince(in StoreKey place, HoldWatch watch)
+    {
+        var state = StateOf(place);
+        return state == HoldState.Free && Watch(place.Slot) != watch ? HoldState.Held : state;
+    }
+
+    /// <inheritdoc cref="KeyHolds.TryNotice"/>
+    public HoldState TryNotice(in StoreKey place, ulong name)
+    {
+        if (IsUnsure(place.Slot))
+        {
+            return HoldState.Unsure;
+        }
+
+        var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
+        lock (stripe.Lock)
+        {
+            return stripe.Holds.TryNotice(place.Slot, key, name, now);
+        }
+    }
+
+    /// <summary>Ends a notice, once its write can be read or will not be stored. Returns true if it has stood until now.</summary>
+    public bool EndNotice(in StoreKey place, ulong name)
+    {
+        var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
+        lock (stripe.Lock)
+        {
+            var hasStood = stripe.Holds.EndNotice(key, name);
+            stripe.WakeWaiters();
+            return hasStood;
+        }
+    }
+
+    /// <summary>
+    /// Ends the notice of a plain write that can now be read, and returns true if no round has missed that write here.
+    /// <paramref name="watch"/>: from before the merge. <paramref name="isLast"/>: true if the merged copy has no higher dot.
+    /// </summary>
+    public bool Counts(in StoreKey place, ulong name, HoldWatch watch, bool isLast) =>
+        EndNotice(place, name) || (isLast && StateSince(place, watch) == HoldState.Free);
+
+    /// <summary>Holds a key for a round. Returns true if the round may read it at once, because no plain write is under way.</summary>
+    public bool TryHold(in StoreKey place, ulong round)
+    {
+        var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
+        lock (stripe.Lock)
+        {
+            var isHeld = stripe.Holds.TryHold(place.Slot, key, round, now);
+            Publish(stripe);
+            return isHeld && !stripe.Holds.HasNotices(key);
+        }
+    }
+
+    /// <summary>
+    /// Holds a key for a round, and waits for the plain writes that are under way. Their notices are cancelled after
+    /// <paramref name="waitMax"/>. Returns false if the round has ended.
+    /// </summary>
+    public ValueTask<bool> HoldAsync(StoreKey place, ulong round, TimeSpan waitMax) =>
+        TryHold(place, round) ? new(true) : AwaitNoticesAsync(new Waiter(place.Slot, StoreOrder.HashOf(place.Key), round), waitMax);
+
+    /// <inheritdoc cref="KeyHolds.Release"/>
+    public void Release(Slot slot, ulong round)
+    {
+        var stripe = StripeOf(slot);
+        lock (stripe.Lock)
+        {
+            _releases[slot.Index]++;
+            stripe.Holds.Release(slot, round);
+            Publish(stripe);
+            stripe.WakeWaiters();
+        }
+    }
+
+    /// <summary>Holds whole slots until they are recovered.</summary>
+    public void HoldSlots(IEnumerable<Slot> slots)
+    {
+        foreach (var slot in slots)
+        {
+            var stripe = StripeOf(slot);
+            lock (stripe.Lock)
+            {
+                stripe.Holds.HoldSlot(slot, Now);
+                Publish(stripe);
+            }
+        }
+    }
+
+    /// <summary>Ends a slot's holds from before <paramref name="askedAt"/> after a delay. See <see cref="KeyHolds.NoteRecovery"/>.</summary>
+    public void NoteRecovery(Slot slot, Instant askedAt, TimeSpan delay)
+    {
+        var stripe = StripeOf(slot);
+        lock (stripe.Lock)
+        {
+            stripe.Holds.NoteRecovery(slot, askedAt, Now + delay);
+        }
+    }
+
+    /// <summary>Ends the holds that are due, and returns the slots that need a recovery. See <see cref="KeyHolds.Advance"/>.</summary>
+    public List<Slot> Advance(TimeSpan age)
+    {
+        var (freed, stuck) = (new List<Slot>(), new List<Slot>());
+        foreach (var stripe in _stripes.Where(static stripe => stripe.HasHolds))
+        {
+            lock (stripe.Lock)
+            {
+                freed.Clear();
+                stripe.Holds.Advance(Now, age, freed, stuck);
+                freed.ForEach(slot => _releases[slot.Index]++);
+                Publish(stripe);
+            }
+        }
+
+        return stuck;
+    }
+
+    /// <summary>Returns the numbers of holds and notices.</summary>
+    public IEnumerable<QueueReading> Queues() =>
+        [
+            new("holds of rounds", _stripes.Sum(static stripe => stripe.Holds.Count), null),
+            new("notices of plain writes", _stripes.Sum(static stripe => stripe.Holds.Notices), null),
+        ];
+
+    private bool IsUnsure(Slot slot) => !_isLoaded || known.Missing.Lost.Contains(slot);
+
+    private Stripe StripeOf(Slot slot) => _stripes[slot.Index % StripeCount];
+
+    // Requires the stripe's lock.
+    private void Publish(Stripe stripe)
+    {
+        var hadHolds = stripe.HasHolds;
+        stripe.HasHolds = stripe.Holds.Count > 0;
+        if (stripe.HasHolds && !hadHolds)
+        {
+            HasHolds?.Invoke();
+        }
+    }
+
+    private async ValueTask<bool> AwaitNoticesAsync(Waiter waiter, TimeSpan waitMax)
+    {
+        var stripe = StripeOf(waiter.Slot);
+        lock (stripe.Lock)
+        {
+            stripe.Waiters.Add(waiter);
+            stripe.WakeWaiters();
+        }
+
+        wheel.Schedule(waiter, Deadline.After(waitMax, time));
+        await waiter.WaitAsync();
+        wheel.Cancel(waiter);
+        lock (stripe.Lock)
+        {
+            stripe.Waiters.Remove(waiter);
+
+            // The round may have finished without this owner. The notices are then none of its business.
+            var isHeld = stripe.Holds.Has(waiter.Slot, waiter.Round);
+            if (isHeld && stripe.Holds.HasNotices(waiter.Key))
+            {
+                stripe.Holds.CancelNotices(waiter.Key);
+            }
+
+            return isHeld;
+        }
+    }
+
+    private sealed class Stripe
+    {
+        public readonly Lock Lock = new(); // guards the holds and the waiters
+        public readonly KeyHolds Holds = new();
+        public readonly List<Waiter> Waiters = [];
+        public volatile bool HasHolds;
+
+        public void WakeWaiters()
+        {
+            foreach (var waiter in Waiters)
+            {
+                if (!Holds.HasNotices(waiter.Key) || !Holds.Has(waiter.Slot, waiter.Round))
+                {
+                    waiter.Wake();
+                }
+            }
+        }
+    }
+
+    // A new hold that waits for the notices of its key. It resumes on another thread, so it may be woken under a lock.
+    private sealed class Waiter(Slot slot, KeyHash key, ulong round) : Gathering
+    {
+        public Slot Slot => slot;
+
+        public KeyHash Key => key;
+
+        public ulong Round => round;
+
+        public void Wake() => SignalElsewhere();
+
+        protected internal override void OnDue() => Wake();
+    }
+}
+
+/// <summary>The result of <see cref="HeldKeys.Watch"/>: the number of holds that have ended in a slot.</summary>
+internal readonly record struct HoldWatch(int Releases);
