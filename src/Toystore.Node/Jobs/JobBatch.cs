@@ -1,12 +1,27 @@
+using Toystore.Commands;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Jobs;
 
-/// <summary>Jobs of one slot that a node has sent together.</summary>
+/// <summary>Jobs that a node has sent together. They have one slot, unless the batch is shared or for the hub.</summary>
 /// <param name="Jobs">The jobs, in the order in which they have to run.</param>
 /// <param name="IsToFallback">See <see cref="Requests.LeaderChoice.IsFallback"/>.</param>
 internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
 {
+    /// <summary>The most slots that a sender puts into a shared batch.</summary>
+    public const int SlotsMax = 256;
+
+    /// <summary>The reply of a job that has not run, through no fault of its own. It is sent again.</summary>
+    public static readonly Reply Again = Errors.Of(ErrorCause.Busy, "The leader did not get to this request; nothing was done.");
+
+    /// <summary>The reply of a job that would hold up a shared batch. It is sent again in one that is not shared.</summary>
+    public static readonly Reply Alone = Errors.Of(ErrorCause.Busy, "The request has to wait for its slot; nothing was done.");
+
+    /// <summary>
+    /// True if jobs of many slots share one proposal and one receipt (docs/protocols/rounds.md). The leader skips those that would wait.
+    /// </summary>
+    public bool IsShared { get; init; }
+
     /// <summary>The role in which the node is asked.</summary>
     public LeaderRole Role { get; init; }
 
@@ -21,4 +36,10 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
 
     /// <summary>True if any job may change keys.</summary>
     public bool IsWrite => Array.Exists(Jobs, static job => job.IsWrite);
+
+    /// <summary>True if a job may be in a shared batch for the leader of its slot.</summary>
+    public static bool MayShare(Job job) => job is { OnlySlot: not null, Purpose: SlotPurpose.None, Foreign.Count: 0 };
+
+    /// <summary>True for <see cref="Again"/> and <see cref="Alone"/>. A script's error with the same text is neither.</summary>
+    public static bool IsSkipped(Reply reply) => ReferenceEquals(reply, Again) || ReferenceEquals(reply, Alone);
 }

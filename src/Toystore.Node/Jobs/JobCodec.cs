@@ -20,6 +20,7 @@ internal static class JobCodec
     private const int ToFallback = 1;
     private const int LastResort = 2;
     private const int HasReceipt = 4; // from ClusterLevel.OfBallots on
+    private const int IsShared = 8; // from ClusterLevel.OfOneOrder on
     private const int OfTransaction = 1;
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int HasDatabases = 4; // from ClusterLevel.OfDatabases on
@@ -60,6 +61,8 @@ internal static class JobCodec
         Either,
         Needs,
         Stale, // only in answer to a node that has asked for it
+        Again, // this and the next only in answer to a shared batch
+        Alone,
     }
 
     /// <summary>Encodes jobs.</summary>
@@ -67,9 +70,8 @@ internal static class JobCodec
     {
         var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
         var to = new ByteWriter(bytes);
-        to.U8(
-            (byte)((batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.Receipt is null ? 0 : HasReceipt))
-        );
+        var flags = (batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.IsShared ? IsShared : 0);
+        to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt)));
         if (batch.Receipt is { } receipt)
         {
             to.Key(receipt.Key);
@@ -82,6 +84,11 @@ internal static class JobCodec
             Write(to, job);
         }
 
+        if (batch.IsShared)
+        {
+            WriteClients(to, batch.Jobs);
+        }
+
         return bytes.WrittenMemory;
     }
 
@@ -89,7 +96,7 @@ internal static class JobCodec
     public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
-        var flags = from.U8(max: ToFallback | LastResort | HasReceipt);
+        var flags = from.U8(max: ToFallback | LastResort | HasReceipt | IsShared);
         var receipt = (flags & HasReceipt) != 0 ? new Receipt(from.Key(), (long)from.U64()) : null;
         from.Require(receipt is null || receipt.IsSound);
         var jobs = new Job[from.Count(bytesEach: 4)];
@@ -98,8 +105,19 @@ internal static class JobCodec
             jobs[index] = ReadJob(ref from);
         }
 
+        var isShared = (flags & IsShared) != 0;
+        if (isShared)
+        {
+            ReadClients(ref from, jobs);
+        }
+
         return from.IsWhole && jobs.Length > 0
-            ? new JobBatch(jobs, (flags & ToFallback) != 0) { IsLastResort = (flags & LastResort) != 0, Receipt = receipt }
+            ? new JobBatch(jobs, (flags & ToFallback) != 0)
+            {
+                IsLastResort = (flags & LastResort) != 0,
+                IsShared = isShared,
+                Receipt = receipt,
+            }
             : null;
     }
 
@@ -159,6 +177,36 @@ internal static class JobCodec
         }
 
         return bytes;
+    }
+
+    // Clients are numbered from 1, in the order of their first jobs. A job without a client has 0.
+    private static void WriteClients(ByteWriter to, Job[] jobs)
+    {
+        var numbers = new Dictionary<ClientState, int>();
+        foreach (var job in jobs)
+        {
+            if (job.Client is not null)
+            {
+                numbers.TryAdd(job.Client, numbers.Count + 1);
+            }
+
+            to.Count(job.Client is null ? 0 : numbers[job.Client]);
+        }
+    }
+
+    private static void ReadClients(ref ByteReader from, Job[] jobs)
+    {
+        List<ClientState?> clients = [null];
+        for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
+        {
+            var number = from.Number(limit: clients.Count + 1);
+            if (number == clients.Count)
+            {
+                clients.Add(new ClientState());
+            }
+
+            jobs[index].Client = clients[number];
+        }
     }
 
     private static void Write(ByteWriter to, Job job)
@@ -272,6 +320,8 @@ internal static class JobCodec
             Reply.Double => Tag.Double,
             Reply.Boolean => Tag.Boolean,
             Reply.Simple => Tag.Simple,
+            Reply.Error when ReferenceEquals(reply, JobBatch.Again) => Tag.Again,
+            Reply.Error when ReferenceEquals(reply, JobBatch.Alone) => Tag.Alone,
             Reply.Error => Tag.Error,
             Reply.Verbatim => Tag.Verbatim,
             Reply.Array => Tag.Array,
@@ -301,7 +351,7 @@ internal static class JobCodec
             case Reply.Boolean(var isTrue):
                 to.Bool(isTrue);
                 break;
-            case Reply.Simple or Reply.Error or Reply.Verbatim:
+            case Reply.Simple or Reply.Error or Reply.Verbatim when !JobBatch.IsSkipped(reply):
                 Write(
                     to,
                     Encoding.UTF8.GetBytes((reply as Reply.Simple)?.Text ?? (reply as Reply.Error)?.Text ?? ((Reply.Verbatim)reply).Text)
@@ -316,7 +366,7 @@ internal static class JobCodec
 
                 break;
             default:
-                break; // a null
+                break; // the tag says it all
         }
     }
 
@@ -341,7 +391,7 @@ internal static class JobCodec
     }
 
     private static Reply ReadReply(ref ByteReader from, int depth) =>
-        (Tag)from.U8((int)Tag.Stale) switch
+        (Tag)from.U8((int)Tag.Alone) switch
         {
             Tag.Null => Reply.Null.Instance,
             Tag.NullArray => Reply.NullArray.Instance,
@@ -352,6 +402,8 @@ internal static class JobCodec
             Tag.Simple => new Reply.Simple(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Error => new Reply.Error(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            Tag.Again => JobBatch.Again,
+            Tag.Alone => JobBatch.Alone,
             var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 
@@ -359,6 +411,7 @@ internal static class JobCodec
     private static Reply WithCause(Reply reply) =>
         reply switch
         {
+            Reply.Error { Cause: not null } => reply,
             Reply.Stale(Reply.Error error) => new Reply.Stale(WithCause(error)),
             Reply.Error error when Refusals.Find(error.Detail) is { } refusal => Errors.Of(refusal),
             Reply.Error error when CauseOf(error) is { } cause => error with { Cause = cause },

@@ -75,6 +75,9 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         }
     }
 
+    /// <summary>Returns the slot in which one of the jobs runs, unless it spans slots.</summary>
+    public Slot SlotOf(Job job) => batch.IsShared || Role == LeaderRole.Borrower ? job.OnlySlot ?? slot : slot;
+
     /// <summary>True if a round that starts at a timestamp may run the batch. Otherwise it has to be sent again.</summary>
     public bool HasTimeToRun(CoordinationParts parts, long timestamp) =>
         parts.Time.GetElapsedTime(timestamp, deadline.Timestamp) >= parts.Limits.Timeout / 4;
