@@ -25,10 +25,13 @@ internal struct ProposalTally(bool isVoted, bool hasRecords, bool isRecovery)
     /// <summary>The refusal that best explains why some slot has no quorum.</summary>
     public VoteVerdict Reason { get; private set; } = VoteVerdict.Unsure;
 
-    /// <summary>True if a failed vote ends the proposal's ballots (rule 6).</summary>
+    /// <summary>
+    /// True if a failed vote ends the proposal's ballots (rule 6). They go on if all owners of one slot have refused: no recovery completes
+    /// the proposal then, whatever votes it has in its other slots (rule 8).
+    /// </summary>
     public readonly bool EndsBallots =>
         isRecovery
-        || (isVoted && _refused < _slots)
+        || (isVoted && _refused == 0)
         || Reason is VoteVerdict.Outvoted or VoteVerdict.Overtaken or VoteVerdict.Refilling or >= VoteVerdict.Unreachable;
 
     /// <summary>True if the operations of a proposal that was never chosen should run again, rather than be refused.</summary>

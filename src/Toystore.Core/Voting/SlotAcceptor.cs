@@ -21,6 +21,9 @@ internal struct SlotAcceptor
     /// <summary>True unless a higher ballot was promised. <paramref name="fence"/>: ballots with numbers up to this are void.</summary>
     public readonly bool Admits(SlotBallot ballot, ulong fence) => ballot >= Promise && ballot.Number > fence;
 
+    /// <summary>True if this owner was told to drop a vote, which another owner may still have.</summary>
+    public readonly bool HasFinished(SlotVote vote) => vote.Ballot == _finished.Ballot && vote.Number <= _finished.Number;
+
     /// <summary>Promises a ballot, unless it is too low.</summary>
     public bool TryPromise(SlotBallot ballot, ulong fence)
     {

@@ -49,6 +49,9 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     /// <summary>The timestamp at which a quorum last confirmed the ballot to this process; the lowest one until then.</summary>
     public long LastConfirmed { get; private set; } = long.MinValue;
 
+    /// <summary>The timestamp at which the slot's recovery was first left to another owner; null if it never was.</summary>
+    public long? LeftToOtherAt { get; set; }
+
     /// <summary>True once a quorum has confirmed the ballot to this process.</summary>
     public bool WasConfirmed => LastConfirmed != long.MinValue;
 

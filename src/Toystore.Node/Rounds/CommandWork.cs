@@ -11,7 +11,7 @@ using Toystore.Tasks;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The Redis jobs of one slot in a round, or of several at the hub. They run one after the other in memory, and what they have changed is
+/// The Redis jobs of one slot in a round, or of several. They run one after the other in memory, and what they have changed is
 /// stored together. So any number of them cost one quorum read for each key, and one quorum write.
 /// </summary>
 /// <remarks>
@@ -19,7 +19,7 @@ namespace Toystore.Node.Rounds;
 /// stores them. They are new in each round. This object is reused for its keyspace and its lists, which are a third of what a job would
 /// allocate otherwise.
 /// </remarks>
-internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
+internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default)
 {
     private const int RequestsMax = 256;
     private const int RepliesBytesMax = 4 << 20; // the later jobs of a batch wait for the next round
@@ -34,6 +34,9 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     /// <inheritdoc/>
     public override bool MayGoToOwners => _requests.TrueForAll(static request => request.Role != LeaderRole.Borrower);
 
+    /// <inheritdoc/>
+    public override bool IsShared => _requests is [{ IsShared: true }, ..];
+
     /// <summary>The batches. The lock of the queues guards them until the work starts.</summary>
     public IReadOnlyList<JobRequest> Requests => _requests;
 
@@ -42,7 +45,7 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
     {
-        if (_requests.Count == RequestsMax)
+        if (_requests.Count == RequestsMax || (_requests.Count > 0 && request.IsShared != IsShared))
         {
             return false;
         }
@@ -83,9 +86,9 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         foreach (var request in _requests)
         {
             // A script without keys waits in the line of some slot, which it may never use.
-            if (Queues!.BelongsToHub(request.Slot, request.Role) && Array.TrueForAll(request.Jobs, NamesItsSlots))
+            foreach (var slot in Array.TrueForAll(request.Jobs, NamesItsSlots) ? request.Slots : [])
             {
-                foreach (var slot in request.SlotsAtHub)
+                if (Queues!.BelongsToHub(request.IsShared ? slot : request.Slot, request.Role))
                 {
                     yield return slot;
                 }
@@ -131,22 +134,45 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
         Deadline? stopAt = null; // so that many long scripts leave time for the commit
         foreach (var request in _requests)
         {
+            if (request.IsShared && !TryAdmitShared(request))
+            {
+                continue;
+            }
+
             if (request.Receipt is { } receipt && !await runner.TryAdmitAsync(request, receipt))
             {
                 continue;
             }
 
+            SkippedJobs? skipped = null;
             foreach (var job in request.Jobs)
             {
+                if (request.IsShared && (skipped?.HoldBack(job) == true || !IsAdmitted(request, job)))
+                {
+                    Skip(request, job, ReplyOfSkipped(request, job), ref skipped);
+                    continue;
+                }
+
                 var before = _keys.Journal.Count;
                 var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax || stopAt?.HasPassed(Time) == true;
                 var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
+                if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(outcome))
+                {
+                    Skip(request, job, JobBatch.Alone, ref skipped);
+                    continue;
+                }
+
                 if (outcome.Kind == JobOutcomeKind.Redirected)
                 {
                     request.RedirectIfUnanswered(outcome.Redirect);
                 }
 
                 if (!outcome.HasReplied || !_round.Changes.TryAdd(request, job, outcome.Reply, before))
+                {
+                    break;
+                }
+
+                if (Authority.Cluster.HasOneOrder && MayComeAgain(outcome.Reply))
                 {
                     break;
                 }
@@ -203,6 +229,10 @@ internal sealed class CommandWork(LeaderParts parts) : RoundWork(default)
             Queues!.Reuse(this);
         }
     }
+
+    // The sender may fetch the job's other keys, or split it among the slots that have a majority. Later jobs must not overtake it.
+    private bool MayComeAgain(Reply reply) =>
+        reply is Reply.Needs || (Authority.SpansSlots && reply is Reply.Error { Cause: ErrorCause.Unavailable });
 
     // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
     private Deadline Admit(RoundStart round)

@@ -300,7 +300,7 @@ internal sealed class JobChanges(
         _plan?.Revert(Keys, mayBeStored: false);
         foreach (var (request, index, _) in Enumerable.Reverse(uncommitted))
         {
-            request.Replies.RemoveAt(index);
+            request.Replies.RemoveRange(index, request.Replies.Count - index); // with those of skipped jobs
         }
     }
 

@@ -20,6 +20,9 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     /// <summary>The role in which this node is asked.</summary>
     public LeaderRole Role => batch.Role;
 
+    /// <inheritdoc cref="JobBatch.IsShared"/>
+    public bool IsShared => batch.IsShared;
+
     /// <summary>The node that has to run the jobs; null if none was named.</summary>
     public Redirect? Redirect { get; private set; }
 
@@ -53,8 +56,8 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     /// <summary>True if any of <see cref="Jobs"/> is voted on where that is possible.</summary>
     public bool WantsVote => Array.Exists(Jobs, static job => job.WantsVote);
 
-    /// <summary>The slots that the batch waits for at the hub: at least one, and each once.</summary>
-    public List<Slot> SlotsAtHub
+    /// <summary>The slots that the batch waits for if it is shared or at the hub: at least one, and each once.</summary>
+    public List<Slot> Slots
     {
         get => field ??= NamedSlots();
         private set;
@@ -76,7 +79,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     }
 
     /// <summary>Returns the slot in which one of the jobs runs, unless it spans slots.</summary>
-    public Slot SlotOf(Job job) => batch.IsShared || Role == LeaderRole.Borrower ? job.OnlySlot ?? slot : slot;
+    public Slot SlotOf(Job job) => IsShared || Role == LeaderRole.Borrower ? job.OnlySlot ?? slot : slot;
 
     /// <summary>True if a round that starts at a timestamp may run the batch. Otherwise it has to be sent again.</summary>
     public bool HasTimeToRun(CoordinationParts parts, long timestamp) =>
@@ -93,7 +96,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
             return false;
         }
 
-        SlotsAtHub = [.. SlotsAtHub.Union(_foundSlots)];
+        Slots = [.. Slots.Union(_foundSlots)];
         _foundSlots = null;
         _hasRestarted = true;
         HasChanged = false;
@@ -143,9 +146,9 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         var slots = new List<Slot>(1);
         foreach (var job in batch.Jobs)
         {
-            if (job.OnlySlot == slot || job.Keys.IsEmpty || !job.MaySpanSlots)
+            if (job.OnlySlot == SlotOf(job) || job.Keys.IsEmpty || !job.MaySpanSlots)
             {
-                Add(slot);
+                Add(SlotOf(job));
                 continue;
             }
 

@@ -114,6 +114,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             var run = attempts.IsLong
                 ? await RunAsideAsync(job, attempts)
                 : Execution.Run(job, attempts.Seed, isBrief: true, attempts.Results);
+            if (request.Batch.IsShared && run.Kind is JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery)
+            {
+                _ = Keys.TakeRefusals();
+                return JobOutcome.NextRound; // it would hold up all slots of the batch
+            }
+
             if (run.Kind == JobOutcomeKind.NeedsThread)
             {
                 attempts.IsLong = true;
@@ -220,7 +226,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return JobOutcome.NextRound;
         }
 
-        if (!authority.LetsSpanSlots(job) && KeysOutside(request.Slot, missing) is { Count: > 0 } foreign)
+        if (!authority.LetsSpanSlots(job) && KeysOutside(request.SlotOf(job), missing) is { Count: > 0 } foreign)
         {
             // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
             var isForHub = authority.Cluster.HasBallots && job.MaySpanSlots && !job.Keys.IsEmpty;

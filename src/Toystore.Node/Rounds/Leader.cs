@@ -153,7 +153,7 @@ internal sealed partial class Leader : ILeader
 
     private ValueTask<JobResult> EnqueueAsync(Slot slot, Request request)
     {
-        if (request.Batch.Role == LeaderRole.Hub && !_queues.IsBorrowed(slot))
+        if (request.Batch is { Role: LeaderRole.Hub, IsShared: false } && !_queues.IsBorrowed(slot))
         {
             return new(new JobResult([], Redirect.ToOwners));
         }

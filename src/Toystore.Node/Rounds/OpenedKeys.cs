@@ -75,7 +75,11 @@ internal sealed class OpenedKeys(
                 foreach (var key in job.Keys)
                 {
                     var slot = job.OnlySlot ?? Slot.Of(key);
-                    if (begun.Count < KeysOfWaveMax && (slot == request.Slot || authority.LetsSpanSlots(job)) && authority.TryEnter(slot))
+                    if (
+                        begun.Count < KeysOfWaveMax
+                        && (slot == request.SlotOf(job) || authority.LetsSpanSlots(job))
+                        && authority.TryEnter(slot)
+                    )
                     {
                         Want(key);
                     }
@@ -176,7 +180,7 @@ internal sealed class OpenedKeys(
 
     // True if a job may go on to a slot with other owners. It would be too late then to find out whether the first slots have a quorum.
     private bool MayMeetOtherOwners(List<JobRequest> requests) =>
-        authority.SpansSlots
+        authority is Borrowed
         && authority.Cluster.Ring.Owners(authority.Home).Length < authority.Cluster.Topology.Members.Length
         && requests.Exists(static request => Array.Exists(request.Jobs, static job => job.MayUseOtherKeys));
 

@@ -26,16 +26,16 @@ internal sealed partial class Round
         {
             if (work is { IsAtHub: true, MayGoToOwners: true })
             {
-                parts.Leads.ReturnIfStale(_cluster, work.Slot);
+                ReturnStaleLoans(work);
             }
 
             work.Claim = parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
-            if (work.IsAtHub)
+            if (work.IsAtHub || work.IsShared)
             {
-                var lacking = LoansLackedBy(work);
+                var lacking = work.IsAtHub ? LoansLackedBy(work) : BallotsLackedBy(work);
                 if (lacking is not null)
                 {
-                    (borrowing ??= []).Add(new Claimant(work, lacking));
+                    (work.IsAtHub ? borrowing ??= [] : taking ??= []).Add(new Claimant(work, lacking));
                 }
 
                 return lacking is not null;
@@ -71,6 +71,32 @@ internal sealed partial class Round
         {
             _ = RunLaterAsync(borrowing, slots => parts.Leads.ClaimAsync(_cluster, slots, asHub: true));
         }
+    }
+
+    private void ReturnStaleLoans(RoundWork work)
+    {
+        foreach (var line in work.Lines)
+        {
+            if (work.IsShared || line.Slot == work.Slot)
+            {
+                parts.Leads.ReturnIfStale(_cluster, line.Slot);
+            }
+        }
+    }
+
+    // Returns null if shared work has all ballots that it can use.
+    private List<Slot>? BallotsLackedBy(RoundWork work)
+    {
+        List<Slot>? lacking = null;
+        foreach (var line in work.Lines)
+        {
+            if (parts.Leads.ReadyFor(_cluster, line.Slot) is null && parts.Leads.MayShare(_cluster, work.Slot, line.Slot))
+            {
+                (lacking ??= []).Add(line.Slot);
+            }
+        }
+
+        return lacking;
     }
 
     // Returns null if the hub has all ballots that the work is known to need.
@@ -115,11 +141,11 @@ internal sealed partial class Round
         {
             work.SlowBallots = wait > parts.BallotWaitMax ? slots : null;
         }
-        else if (work.IsAtHub)
+        else
         {
             // A slot whose owners have changed meanwhile gets another try.
             failed.RemoveAll(slot => !_coordination.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot)));
-            work.FailedLoans = failed.Distinct().ToDictionary(static slot => slot, slot => claims[slot]);
+            work.FailedClaims = failed.Distinct().ToDictionary(static slot => slot, slot => claims[slot]);
         }
     }
 

@@ -55,7 +55,9 @@ internal sealed partial class Round(LeaderParts parts)
             try
             {
                 var before = start.Reads.Questions;
-                work.Authority = Authority.For(work, parts, _cluster);
+                work.Authority = work is { IsShared: true, IsAtHub: false }
+                    ? new SharedBallots(parts, _cluster, work)
+                    : Authority.For(work, parts, _cluster);
                 work.Open(start);
                 (start.Reads.Questions == before ? ready : asking).Add(work);
             }

@@ -37,11 +37,14 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>True if this node runs it as the hub.</summary>
     public bool IsAtHub { get; set; }
 
+    /// <summary>True if its batches are shared, so that it skips the jobs that would wait.</summary>
+    public virtual bool IsShared => false;
+
     /// <summary>The lead of its slot, or the reason why there is none; <c>default</c> if it has needed none.</summary>
     public Claim Claim { get; set; }
 
-    /// <summary>The slots that its round has failed to borrow for it, with the reasons; null for none.</summary>
-    public Dictionary<Slot, Claim>? FailedLoans { get; set; }
+    /// <summary>The slots that its round has failed to claim for it, with the reasons; null for none.</summary>
+    public Dictionary<Slot, Claim>? FailedClaims { get; set; }
 
     /// <summary>The slots whose ballots it has waited for, if it has won them all and that took long; otherwise null.</summary>
     public List<Slot>? SlowBallots { get; set; }
@@ -102,7 +105,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
         Close(hasFailed: problem is not null);
         Authority?.Release(); // work may fail before it has one
         Authority = null!;
-        FailedLoans = null;
+        FailedClaims = null;
         SlowBallots = null;
         Queues!.Release(this);
         Answer(problem);

@@ -82,7 +82,7 @@ internal sealed partial class WorkQueues : ISlotQueues
     }
 
     /// <inheritdoc/>
-    public async Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act)
+    public async Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act, bool passesUnopened = false)
     {
         var pause = new Pause<T>(slot, act);
         NextRound? begun = null;
@@ -92,13 +92,14 @@ internal sealed partial class WorkQueues : ISlotQueues
             // from the very node that waits for the action.
             var line = IsBorrowed(slot) ? null : _busy.GetValueOrDefault(slot);
             var passesHub = line is not null && (line.Holder is { IsAtHub: true } || line.Waiting.Exists(static work => work.IsAtHub));
-            if (passesHub && line!.Holder is not { IsAtHub: false })
+            var passes = passesHub || (passesUnopened && line is not null);
+            if (passes && (line!.Holder is not { IsAtHub: false } holder || (passesUnopened && holder.Authority is null)))
             {
                 return act();
             }
 
             Register(pause, toHub: false);
-            if (passesHub)
+            if (passes)
             {
                 pause.Number = 0;
                 pause.Lines.Add(line!);
@@ -127,7 +128,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
     }
 
-    private bool RunsAtHub(RoundWork work) => work.IsAtHub || IsBorrowed(work.Slot);
+    private bool RunsAtHub(RoundWork work) => work.IsAtHub || (!work.IsShared && IsBorrowed(work.Slot));
 
     // Borrows a slot that has just become free, if the hub waits for it.
     private void BorrowIfAwaited(SlotLine line, ref List<TaskCompletionSource>? borrowers)

@@ -1,21 +1,30 @@
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+
 namespace Toystore.Node.Rounds;
 
 /// <content>
 /// Sends batches back that have waited too long to run, while their senders still listen. The outcome of their writes would be unknown
-/// otherwise, and they would keep their places in the lines of other slots.
+/// otherwise, and they would keep their places in the lines of other slots. A shared batch has many such places, so it goes back much
+/// sooner if one of its slots is stuck behind long work.
 /// </content>
 internal sealed partial class WorkQueues
 {
+    private static readonly TimeSpan BetweenSweepsMax = TimeSpan.FromMilliseconds(50);
+
     private bool _isSweepScheduled;
+    private long _lastOldNumber; // of the last work that was there when the sweep was scheduled
 
     protected internal override void OnDue()
     {
         NextRound? begun = null;
         List<CommandWork> late;
+        HashSet<Slot> stuck;
         lock (_lock)
         {
             var waiting = _busy.Values.SelectMany(static line => line.Waiting).OfType<CommandWork>().Distinct().ToList();
-            late = [.. waiting.Where(work => !work.IsInNextRound && work.Requests.Any(IsLate)).OrderBy(static work => work.Number)];
+            stuck = [.. _busy.Values.Where(IsStuck).Select(static line => line.Slot)];
+            late = [.. waiting.Where(work => !work.IsInNextRound && work.Requests.Any(GoesBack)).OrderBy(static work => work.Number)];
             Withdraw(late, ref begun);
             _isSweepScheduled = false;
             if (waiting.Count > late.Count)
@@ -27,28 +36,44 @@ internal sealed partial class WorkQueues
         Begin(begun);
 
         // The others line up before the late ones can come back.
-        foreach (var request in late.SelectMany(static work => work.Requests).OrderBy(IsLate))
+        foreach (var request in late.SelectMany(static work => work.Requests).OrderBy(GoesBack))
         {
-            if (IsLate(request))
+            if (GoesBack(request))
             {
-                request.Complete(new JobResult([]), elsewhere: true);
+                request.Complete(MeetsStuck(request) ? Skipping(request, stuck) : new JobResult([]), elsewhere: true);
             }
             else
             {
                 Add(request); // it no longer waits for the slots of the late ones
             }
         }
+
+        bool MeetsStuck(JobRequest request) => request.IsShared && stuck.Overlaps(request.Slots);
+
+        bool GoesBack(JobRequest request) => IsLate(request) || MeetsStuck(request);
+    }
+
+    // If no job names a stuck slot, then the first one has found it in an earlier round.
+    private static JobResult Skipping(JobRequest request, HashSet<Slot> stuck)
+    {
+        var replies = Array.ConvertAll(request.Batch.Jobs, job => SkippedJobs.NamesKeyIn(job, stuck) ? JobBatch.Alone : JobBatch.Again);
+        return new JobResult(replies.Contains(JobBatch.Alone) ? replies : [JobBatch.Alone]);
     }
 
     private bool IsLate(JobRequest request) => !request.HasTimeToRun(parts, Time.GetTimestamp());
 
-    // This method and the next require the lock.
+    // This method and those below it require the lock. Shared work is never long, so waiting for it is a matter of load.
+    private bool IsStuck(SlotLine line) =>
+        line.Waiting is [var first, ..] && (line.Holder ?? first) is { IsShared: false } ahead && ahead.Number <= _lastOldNumber;
+
     private void ScheduleSweep()
     {
         if (!_isSweepScheduled)
         {
             _isSweepScheduled = true;
-            parts.Wheel.Schedule(this, Deadline.After(parts.Limits.Timeout / 16, Time));
+            _lastOldNumber = _lastNumber;
+            var pause = parts.Limits.Timeout / 16;
+            parts.Wheel.Schedule(this, Deadline.After(pause < BetweenSweepsMax ? pause : BetweenSweepsMax, Time));
         }
     }
 

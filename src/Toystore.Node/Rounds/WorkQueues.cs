@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
@@ -42,8 +43,8 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     /// <summary>Adds jobs to the last work that waits for one of their slots, or else to new work.</summary>
     public void Add(JobRequest request)
     {
-        var toHub = BelongsToHub(request.Slot, request.Role);
-        ReadOnlySpan<Slot> slots = toHub ? CollectionsMarshal.AsSpan(request.SlotsAtHub) : [request.Slot];
+        var toHub = request.IsShared ? request.Role != LeaderRole.Owner : BelongsToHub(request.Slot, request.Role);
+        ReadOnlySpan<Slot> slots = toHub || request.IsShared ? CollectionsMarshal.AsSpan(request.Slots) : [request.Slot];
         NextRound? begun = null;
         lock (_lock)
         {
@@ -101,6 +102,15 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
             line.Hold(work);
             work.Lines.Add(line);
             return true;
+        }
+    }
+
+    /// <summary>True if running work has a slot.</summary>
+    public bool Has(RoundWork work, Slot slot)
+    {
+        lock (_lock)
+        {
+            return _busy.GetValueOrDefault(slot)?.Holder == work;
         }
     }
 

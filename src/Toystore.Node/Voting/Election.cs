@@ -15,7 +15,7 @@ namespace Toystore.Node.Voting;
 /// <param name="parts">The parts.</param>
 /// <param name="cluster">The topology.</param>
 /// <param name="leader">The node that is going to use the ballots: this one, or the hub.</param>
-/// <param name="isForHub">True if they are for the hub, to which any leader yields.</param>
+/// <param name="isForHub">True if any owner has to yield: they are for the hub, or to recover a proposal for several slots.</param>
 /// <param name="deadline">The deadline.</param>
 internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeId leader, bool isForHub, Deadline deadline)
 {
@@ -191,7 +191,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
         if (promises >= VotingParts.PromisesNeeded(cluster, slot.Slot))
         {
-            slot.Claim = new SlotLead(slot.Slot, slot.Ballot, found);
+            slot.Claim = new SlotLead(slot.Slot, slot.Ballot, parts.Log.DropIfFinished(slot.Slot, found));
             parts.Log.NoteLeader(slot.Slot, leader);
 
             // A hub returns unused slots and borrows them again all day long, which must not look like leaders that keep changing.

@@ -20,8 +20,11 @@ internal interface ISlotQueues
     /// <summary>Marks a slot as no longer borrowed. Only for work that has the slot, and is done with its keys.</summary>
     void Return(Slot slot);
 
-    /// <summary>Runs an action between two rounds of a slot.</summary>
-    Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act);
+    /// <summary>
+    /// Runs an action between two rounds of a slot. <paramref name="passesUnopened"/>: true to wait for an owner's work only if that has
+    /// begun to read its keys, and not while it waits for ballots.
+    /// </summary>
+    Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act, bool passesUnopened = false);
 
     /// <summary>Takes those of some slots that are idle and not borrowed, as an owner's round would.</summary>
     SlotHold TryHold(IEnumerable<Slot> slots);

@@ -23,8 +23,7 @@ internal sealed partial class Leads
         var kept = Array.ConvertAll(request.Each, question => Keeps(cluster, question, request.Leader, isLoan));
         var given = await Task.WhenAll(
             request.Each.Select(
-                (question, index) =>
-                    kept[index] is null ? GiveUpAsync(cluster, question.Slot, request.Leader) : Task.FromResult(default(Given))
+                (question, index) => kept[index] is null ? GiveUpAsync(cluster, question, request.Leader) : Task.FromResult(default(Given))
             )
         );
         var answers = isLoan
@@ -73,18 +72,28 @@ internal sealed partial class Leads
         }
 
         var comesFirst = !isAskerSound || (uint)cluster.PositionOfSelf(slot) < (uint)cluster.Ring.AllOwners(slot).IndexOf(asker);
-        return !isForHub && comesFirst && fitness.CanLead(slot) && ReadyFor(cluster, slot) is not null
-            ? SlotAnswer.Of(VoteVerdict.Led)
-            : null;
+        var isLeading = (comesFirst && ReadyFor(cluster, slot) is not null) || HasToRecover(cluster, slot);
+        return !isForHub && isLeading && fitness.CanLead(slot) ? SlotAnswer.Of(VoteVerdict.Led) : null;
     }
 
-    private Task<Given> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to) => queues.BetweenRoundsAsync(slot, () =>
+    // An owner that recovers a shared proposal cannot wait for this node's elections, since these may be waiting for it.
+    private Task<Given> GiveUpAsync(ClusterSnapshot cluster, SlotQuestion question, NodeId to)
+    {
+        var slot = question.Slot;
+        return queues.BetweenRoundsAsync(
+            slot,
+            GiveUp,
+            passesUnopened: cluster.HasOneOrder && question.Options.HasFlag(VoteOptions.IsForHub)
+        );
+
+        Given GiveUp()
         {
             var given = new Given(Held(cluster, slot), parts.Log.LeaderOf(slot));
             Return(slot);
             parts.Log.NoteLeader(slot, to);
             return given;
-        });
+        }
+    }
 
     // A ballot that was given up between two rounds is lent as it is. The other slots get new ones.
     private async Task<SlotAnswer[]> LendAsync(

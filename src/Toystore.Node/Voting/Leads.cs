@@ -18,6 +18,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     private static readonly TimeSpan BetweenElections = TimeSpan.FromMilliseconds(25);
 
     private readonly ConcurrentDictionary<Slot, bool> _wanted = new();
+    private readonly ConcurrentDictionary<Slot, bool> _electing = new();
     private SlotLead?[]? _leads; // by slot
     private ClaimQueue? _elections;
     private ClaimQueue? _loans;
@@ -125,23 +126,61 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
 
     private async Task<Dictionary<Slot, Claim>> TakeAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
-        var election = ElectionFor(cluster, slots.Where(slot => Held(cluster, slot) is null), cluster.Self, isForHub: false, deadline);
-        var claims = slots.ToDictionary(static slot => slot, slot => new Claim(Held(cluster, slot), null, null));
-        await election.RunAsync();
-        foreach (var (slot, claim) in election.Claims)
-        {
-            claims[slot] = claim;
-            Replace(slot, claim.Lead);
-        }
+        var claims = await ElectAsync(
+            cluster,
+            slots.ToDictionary(static slot => slot, static _ => default(SlotBallot)),
+            isForRecovery: false,
+            deadline
+        );
 
-        // Only the hub can recover a proposal for several slots. It borrows the lead.
-        foreach (var slot in slots.Where(slot => claims[slot].Lead is { SlotsToRecover.Length: > 0 }))
-        {
-            claims[slot] = Redirect.ToHub;
-        }
-
+        // Below level 7, only the hub recovers a proposal for several slots. It borrows the lead.
+        var interrupted = slots.FindAll(slot => claims[slot].Lead is { SlotsToRecover.Length: > 0 });
+        interrupted.ForEach(slot => claims[slot] = Redirect.ToHub);
         await RecoverAsync(cluster, claims, deadline);
+        if (interrupted.Count > 0 && cluster.HasOneOrder)
+        {
+            var attempt = await SharedRecoveries.AttemptAsync(cluster, interrupted, deadline.Remaining(parts.Time), mayShare: true);
+            interrupted.ForEach(slot => claims[slot] = attempt.Claims[slot]);
+        }
+
         return claims;
+    }
+
+    // Gets ballots above the given ones. A slot that is in another election of this node has to try again: the two would outbid each other.
+    private async Task<Dictionary<Slot, Claim>> ElectAsync(
+        ClusterSnapshot cluster,
+        Dictionary<Slot, SlotBallot> above,
+        bool isForRecovery,
+        Deadline deadline
+    )
+    {
+        var (claims, electing) = (new Dictionary<Slot, Claim>(), new List<Slot>());
+        foreach (var (slot, ballot) in above)
+        {
+            parts.Log.Observe(ballot.Number);
+            claims[slot] = Held(cluster, slot) is { } lead && lead.Ballot > ballot ? lead : Refusals.NoLeader;
+            if (claims[slot].Lead is null && _electing.TryAdd(slot, true))
+            {
+                electing.Add(slot);
+            }
+        }
+
+        try
+        {
+            var election = ElectionFor(cluster, electing, cluster.Self, isForHub: isForRecovery, deadline);
+            await election.RunAsync();
+            foreach (var (slot, claim) in election.Claims)
+            {
+                claims[slot] = claim;
+                Replace(slot, claim.Lead);
+            }
+
+            return claims;
+        }
+        finally
+        {
+            electing.ForEach(slot => _electing.TryRemove(slot, out _));
+        }
     }
 
     private void Replace(Slot slot, SlotLead? lead)

@@ -31,6 +31,7 @@ internal static class Catalogue
             PartitionMutations.All,
             VotingMutations.All,
             HubMutations.All,
+            SharedBatchMutations.All,
             OrderMutations.All,
             WatchMutations.All,
         }

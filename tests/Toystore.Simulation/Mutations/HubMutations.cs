@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class HubMutations
 {
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
-    private const string Borrowed = "src/Toystore.Node/Rounds/Borrowed.cs";
+    private const string ManyBallots = "src/Toystore.Node/Rounds/ManyBallots.cs";
     private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
     private const string Sender = "src/Toystore.Node/Routing/SlotQueue.Hub.cs";
 
@@ -22,7 +22,7 @@ internal static class HubMutations
             new(
                 "hub-sends-no-digests",
                 "A proposal for several slots lacks the digests of the records that the hub has read alone.",
-                new Edit(Borrowed, "[.. bySlot[lead.Slot]]", "IsPlanted ? [] : [.. bySlot[lead.Slot]]")
+                new Edit(ManyBallots, "[.. bySlot[lead.Slot]]", "IsPlanted ? [] : [.. bySlot[lead.Slot]]")
             )
             {
                 MayEscape = "the hub has to miss a write while all members are up and own all slots; HubCostTests has the case",

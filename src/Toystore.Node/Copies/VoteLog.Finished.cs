@@ -1,0 +1,19 @@
+using Toystore.Core.Placement;
+using Toystore.Core.Voting;
+
+namespace Toystore.Node.Copies;
+
+/// <content>Spares a new leader the recovery of a proposal that has finished, for which it may need many other slots.</content>
+internal sealed partial class VoteLog
+{
+    /// <summary>Returns a vote that another owner has shown, as a dropped one if this node knows that its proposal has finished.</summary>
+    public SlotVote DropIfFinished(Slot slot, SlotVote vote)
+    {
+        lock (_lock)
+        {
+            return vote.Open is { Slots.Length: > 0 } && EntryOf(slot).Acceptor.HasFinished(vote)
+                ? new SlotVote(vote.Ballot, 0, null)
+                : vote;
+        }
+    }
+}

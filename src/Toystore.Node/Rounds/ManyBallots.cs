@@ -1,0 +1,174 @@
+using System.Runtime.InteropServices;
+using Toystore.Core.Placement;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The authority of work that has the ballots of several slots: its leader's own (<see cref="SharedBallots"/>), or those that the hub has
+/// <see cref="Borrowed"/>. All its changes are voted on, as one proposal (docs/protocols/atomic.md, rule 8).
+/// </summary>
+internal abstract class ManyBallots : Authority
+{
+    private readonly Dictionary<Slot, SlotUse> _slots;
+    private readonly List<SlotLead> _entered;
+    private int _checked; // the number of entered slots that were asked whether they allow a saved read
+    private bool _maySaveRead = true;
+
+    protected ManyBallots(LeaderParts parts, ClusterSnapshot cluster, RoundWork work, Claim claim)
+        : base(parts, cluster, work.Slot, claim)
+    {
+        Work = work;
+        _slots = new(work.Lines.Count);
+        _entered = new(work.Lines.Count);
+        if (claim != default)
+        {
+            Enter(work.Slot, claim);
+        }
+        else if (work.FailedClaims is { } failed)
+        {
+            foreach (var (slot, refused) in failed)
+            {
+                Enter(slot, refused);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public override bool IsVoted => _slots.Count > 0;
+
+    /// <inheritdoc/>
+    public override bool SpansSlots => true;
+
+    /// <inheritdoc/>
+    protected override bool IsAtomicWithoutVote => !Cluster.HasBallots;
+
+    /// <summary>The work.</summary>
+    protected RoundWork Work { get; }
+
+    /// <summary>The slots that the work has tried to enter, and cannot use.</summary>
+    protected IEnumerable<Slot> Unusable => _slots.Where(static each => !each.Value.IsUsable).Select(static each => each.Key);
+
+    /// <inheritdoc/>
+    public override SlotLead? LeadOf(Slot slot) => ClaimOf(slot).Lead;
+
+    /// <inheritdoc/>
+    public override bool TryEnter(Slot slot)
+    {
+        if (_slots.TryGetValue(slot, out var known))
+        {
+            return known.IsUsable;
+        }
+
+        if (TakeReady(slot) is not { } lead)
+        {
+            return false;
+        }
+
+        Enter(slot, lead);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Nothing runs here without a vote. The work gives up a slot that lacks a quorum, and goes on with the others.</remarks>
+    public override bool TryAccept(StoredKey key)
+    {
+        ref var use = ref UseOf(Slot.Of(key.Key));
+        if (key.Certainty == Certainty.Strict)
+        {
+            use.IsUsed = true;
+            return true;
+        }
+
+        use.Claim = use.Claim with { Refusal = key.Transient ?? VotingParts.RefusalOf(VoteVerdict.Unreachable) };
+        return false;
+    }
+
+    /// <summary>Returns the ballot under which the work may use one more slot without waiting; null if there is none.</summary>
+    protected abstract SlotLead? TakeReady(Slot slot);
+
+    /// <summary>Returns the result of the attempt to enter a slot; <c>default</c> if there is none.</summary>
+    protected Claim ClaimOf(Slot slot) => _slots.GetValueOrDefault(slot).Claim;
+
+    /// <summary>Notes that a reply may depend on a slot, if the work has entered it.</summary>
+    protected void NoteUsed(Slot slot)
+    {
+        if (_slots.ContainsKey(slot))
+        {
+            UseOf(slot).IsUsed = true;
+        }
+    }
+
+    /// <summary>Takes the result of the attempt to enter a slot.</summary>
+    protected void Enter(Slot slot, Claim claim)
+    {
+        _slots[slot] = new SlotUse { Claim = claim };
+        if (claim.Lead is { } lead)
+        {
+            _entered.Add(lead);
+        }
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>A slot that was given up counts only if a job may have used it before. It would block the others (rule 8).</remarks>
+    protected override void AddBallots(Proposal proposal, KeyDigest[]? digests)
+    {
+        var bySlot = _entered.Count > 1 ? digests?.ToLookup(static digest => Slot.Of(digest.Key)) : null;
+        foreach (var lead in _entered)
+        {
+            if (_slots[lead.Slot] is { IsUsable: false, IsUsed: false })
+            {
+                continue;
+            }
+
+            proposal.Add(lead, bySlot is null ? digests : [.. bySlot[lead.Slot]]);
+        }
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// A read finds a slot without a quorum before anything is proposed. A proposal would fail there, and block its other slots too (rule
+    /// 8). And without the answer of a silent owner, one differing digest would end all ballots. So several slots save the read only if
+    /// they have the same owners, and these are all up.
+    /// </remarks>
+    protected override bool AllSlotsMaySaveRead()
+    {
+        for (; _checked < _entered.Count; _checked++)
+        {
+            var lead = _entered[_checked];
+            _maySaveRead &= MaySaveReadUnder(lead) && Leads.HaveSameOwners(Cluster, _entered[0].Slot, lead.Slot);
+            if (_checked == 1)
+            {
+                _maySaveRead &= AreOwnersUp(lead.Slot);
+            }
+        }
+
+        return _maySaveRead;
+    }
+
+    private ref SlotUse UseOf(Slot slot) => ref CollectionsMarshal.GetValueRefOrNullRef(_slots, slot);
+
+    private bool AreOwnersUp(Slot slot)
+    {
+        foreach (var owner in Cluster.Ring.Owners(slot))
+        {
+            if (!Parts.Coordination.Leaders.CanReach(owner))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private struct SlotUse
+    {
+        public Claim Claim;
+        public bool IsUsed; // true if a reply may depend on the slot
+
+        public readonly bool IsUsable => Claim is { Lead: not null, Refusal: null };
+    }
+}
