@@ -148,7 +148,7 @@ internal sealed class FaultDriver
                 await node.StartAsync();
                 break;
             case FaultKind.Wipe:
-                if (_world.Shape is { Bank: not null, IsElastic: true })
+                if (_world.Shape is { ExcusesNoDamage: true, IsElastic: true })
                 {
                     await UntilAsync(() => _world.Ring.Topology.MovingCount > 0);
                 }
@@ -195,14 +195,14 @@ internal sealed class FaultDriver
 
     private StoreArea AreaDamagedBy(Fault fault) =>
         fault.Severity < 0.1 ? StoreArea.System
-        : _world.Shape.Bank is not null && fault.Number % 4 == 0 ? StoreArea.Votes
+        : _world.Shape.ExcusesNoDamage && fault.Number % 4 == 0 ? StoreArea.Votes
         : StoreArea.Data;
 
-    // The bank's oracle excuses nothing, so there the copy first has to be old enough for the other members to detect it.
+    // Where an oracle excuses nothing, the copy first has to be old enough for the other members to detect it.
     private async Task RollBackLaterAsync(SimulatedNode node, Fault fault, DiskSnapshot copy, ulong tideOfCopy)
     {
         await LastAsync(fault);
-        if (_world.Shape.Bank is not null && !await UntilAsync(() => node.AllRememberMoreThan(tideOfCopy)))
+        if (_world.Shape.ExcusesNoDamage && !await UntilAsync(() => node.AllRememberMoreThan(tideOfCopy)))
         {
             Begun--;
             _world.Trace.Note("fault", $"#{fault.Number} is skipped: the faults ended before every member could detect the rollback");

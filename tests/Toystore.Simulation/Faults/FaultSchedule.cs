@@ -3,6 +3,18 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Faults;
 
+/// <summary>The parts of a cluster that the faults of a run hit.</summary>
+internal enum FaultReach
+{
+    Anywhere,
+
+    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node.</summary>
+    Victim,
+
+    /// <summary>The victim, with at most one fault.</summary>
+    VictimOnce,
+}
+
 /// <summary>Draws beforehand what will go wrong in a run, so that it can be shrunk and replayed.</summary>
 internal static class FaultSchedule
 {
@@ -35,9 +47,17 @@ internal static class FaultSchedule
             faults.Add(new Fault(faults.Count + 1, at, chance.Exponential(shape.FaultLasts), kind, node, other, chance.NextDouble()));
         }
 
-        if (shape.HasOneFault)
+        if (shape.FaultReach != FaultReach.Anywhere)
         {
-            return [.. faults.Take(1).Select(fault => fault with { Node = shape.Victim })];
+            var count = shape.FaultReach == FaultReach.VictimOnce ? 1 : faults.Count;
+            var neighbour = (shape.Victim + chance.Next(1, machines)) % machines;
+            return
+            [
+                .. faults
+                    .Take(count)
+                    .SelectMany(fault => Confine(fault, shape.Victim, neighbour))
+                    .Select(static (fault, index) => fault with { Number = index + 1 }),
+            ];
         }
 
         return machines == 1
@@ -48,5 +68,18 @@ internal static class FaultSchedule
                 ),
             ]
             : faults;
+    }
+
+    // A link fails in either direction, or in both.
+    private static Fault[] Confine(Fault fault, int victim, int neighbour)
+    {
+        var there = fault with { Node = victim, Other = neighbour };
+        var back = fault with { Node = neighbour, Other = victim };
+        return (fault.Kind, fault.Number % 3) switch
+        {
+            (FaultKind.CutOneWay or FaultKind.Refuse, 1) => [there, back],
+            (FaultKind.CutOneWay or FaultKind.Refuse, 2) => [back],
+            _ => [there],
+        };
     }
 }

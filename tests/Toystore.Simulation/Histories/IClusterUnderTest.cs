@@ -48,6 +48,9 @@ internal interface IClusterUnderTest
     /// <summary>True if nodes answer sloppy reads without a quorum.</summary>
     bool AllowsStaleReads => false;
 
+    /// <inheritdoc cref="Shape.ExcusesNoDamage"/>
+    bool ExcusesNoDamage => false;
+
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }
 

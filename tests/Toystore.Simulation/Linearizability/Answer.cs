@@ -12,6 +12,9 @@ internal sealed class Answer(string text, IReadOnlyList<Answer>? items = null)
     /// <summary>The answer to record when a connection breaks, or the client stops waiting.</summary>
     public static Answer Unknown { get; } = Error("UNKNOWN");
 
+    /// <summary>The placeholder for the ID of a stream entry, which depends on the server's clock.</summary>
+    public static Answer EntryId { get; } = new("id");
+
     public string Text => text;
 
     /// <summary>The items of an array; null for any other reply.</summary>

@@ -33,9 +33,13 @@ internal sealed class Call(string connection, Request request, TimeSpan sent)
         Answer.Text switch
         {
             "-UNKNOWN" => CallOutcome.Unknown,
-            "-CLUSTERDOWN" or "-TRYAGAIN" or "-OOM" or "-READONLY" => CallOutcome.Refused,
+            "-CLUSTERDOWN" or "-TRYAGAIN" or "-OOM" or "-READONLY" or "-LOADING" => CallOutcome.Refused,
+            "nil" when request.Watched is not null => CallOutcome.Refused, // EXEC may give up although the key has not changed
             _ => CallOutcome.Done,
         };
+
+    /// <summary>True for an error that one Redis server would not give, and while there is no answer.</summary>
+    public bool HasFailed => Outcome != CallOutcome.Done && Answer.Text != Answer.Nil.Text;
 
     /// <summary>The latest time at which the request may take effect; null if there is no limit.</summary>
     public TimeSpan? DoneBy => Outcome == CallOutcome.Done ? Answered : null;

@@ -13,6 +13,8 @@ internal sealed class Episode(RequestMix mix, string name, Random random)
     private readonly RequestGenerator _generator = new(mix, name, random);
     private readonly List<Call> _calls = [];
 
+    public RequestMix Mix => mix;
+
     public IReadOnlyList<Call> Calls => _calls;
 
     /// <summary>True if clients should go on to a new episode.</summary>
@@ -26,10 +28,10 @@ internal sealed class Episode(RequestMix mix, string name, Random random)
     public List<Call> BeginPipeline(string connection, TimeSpan now)
     {
         var pipeline = new List<Call>();
-        for (var left = random.Next(1, mix.PipelineMax + 1); left > 0; left--)
+        foreach (var request in _generator.NextPipeline())
         {
-            var request = _generator.Next();
-            if (!request.Writes || OpenWrites.Count() < OpenWritesMax)
+            var isWriteOrWatch = request.Writes || request.Commands[0].Name == "WATCH"; // no WATCH is sent without its transaction
+            if (!isWriteOrWatch || OpenWrites.Count() < OpenWritesMax)
             {
                 pipeline.Add(Begin(connection, request, now));
             }

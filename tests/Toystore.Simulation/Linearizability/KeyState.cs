@@ -9,22 +9,26 @@ internal sealed record KeyState(string Type)
     /// <summary>The value of a string.</summary>
     public string? Value { get; init; }
 
-    /// <summary>The items of a list.</summary>
+    /// <summary>The items of a list, or the values of the entries of a stream.</summary>
     public ImmutableList<string> Items { get; init; } = [];
 
     /// <summary>The fields of a hash, the members of a sorted set with their scores, or those of a set with empty values.</summary>
     public ImmutableSortedDictionary<string, string> Members { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>The number of entries that the consumer group of a stream has delivered; null if it has no group.</summary>
+    public int? Delivered { get; init; }
+
     public ExpiryWindow? Expiry { get; init; }
 
-    public bool IsEmpty => Value is null && Items.IsEmpty && Members.IsEmpty;
+    public bool IsEmpty => Value is null && Items.IsEmpty && Members.IsEmpty && Delivered is null;
 
     /// <summary>Describes the key completely: the search treats states with the same text as equal.</summary>
     public override string ToString()
     {
         var members = Members.Select(static member => member.Value.Length == 0 ? member.Key : $"{member.Key}={member.Value}");
-        return $"{Type}({Value}{string.Join(' ', Items.Concat(members))}){Expiry}";
+        var group = Delivered is null ? "" : $" delivered {Delivered}";
+        return $"{Type}({Value}{string.Join(' ', Items.Concat(members))}){group}{Expiry}";
     }
 }
 

@@ -4,7 +4,20 @@ namespace Toystore.Simulation.Linearizability;
 internal sealed record RedisCommand(string[] Words)
 {
     private static readonly string[] PlainReads = ["GET", "MGET", "EXISTS", "TYPE"];
-    private static readonly string[] CollectionReads = ["HGET", "HGETALL", "SISMEMBER", "SMEMBERS", "SCARD", "ZRANGE", "LRANGE", "LLEN"];
+    private static readonly string[] OtherReads =
+    [
+        "WATCH",
+        "XRANGE",
+        "XLEN",
+        "HGET",
+        "HGETALL",
+        "SISMEMBER",
+        "SMEMBERS",
+        "SCARD",
+        "ZRANGE",
+        "LRANGE",
+        "LLEN",
+    ];
 
     public string Name => Words[0];
 
@@ -14,17 +27,25 @@ internal sealed record RedisCommand(string[] Words)
             "DEL" or "EXISTS" or "MGET" => Words[1..],
             "MSET" or "MSETNX" => Words[1..].Chunk(2).Select(static pair => pair[0]),
             "RENAME" or "SMOVE" or "RPOPLPUSH" => Words[1..3],
+            "BLPOP" => Words[1..^1],
+            "XGROUP" => [Words[2]],
+            "XREADGROUP" => [Words[^2]],
             _ => [Words[1]],
         };
 
-    public bool Writes => !PlainReads.Contains(Name) && !CollectionReads.Contains(Name);
+    public bool Writes => !PlainReads.Contains(Name) && !OtherReads.Contains(Name);
 
     /// <summary>True for a read that needs no leader, and for a <c>SET</c> without a condition.</summary>
     public bool IsPlain => PlainReads.Contains(Name) || Words is ["SET", _, _] or ["SET", _, _, "PX", _];
 
-    /// <summary>Sorts the items of a reply whose order Redis leaves open.</summary>
+    /// <summary>Sorts the items of a reply whose order Redis leaves open, and hides the IDs of stream entries.</summary>
     public Answer Normalize(Answer answer)
     {
+        if (Name is "XADD" or "XRANGE" or "XREADGROUP")
+        {
+            return WithoutIds(answer);
+        }
+
         if (Name is not ("SMEMBERS" or "HGETALL") || answer.Items is null)
         {
             return answer;
@@ -35,4 +56,10 @@ internal sealed record RedisCommand(string[] Words)
     }
 
     public override string ToString() => string.Join(' ', Words);
+
+    // The order of the entries shows whether their IDs grow. No key or value has a hyphen.
+    private static Answer WithoutIds(Answer answer) =>
+        answer.Items is { } items ? Answer.Array(items.Select(WithoutIds))
+        : answer.Text is ['\'', .. var bulk] && bulk.Contains('-', StringComparison.Ordinal) ? Answer.EntryId
+        : answer;
 }

@@ -6,9 +6,13 @@ namespace Toystore.Simulation.Linearizability;
 /// <summary>
 /// One Redis server that runs one request at a time. It shares no code with the product, so that it does not share its bugs. It knows only
 /// the commands of <see cref="RequestGenerator"/>, and throws at any other.
+/// <para>A <c>WATCH</c> is kept among the keys, under the name of its pipeline. Only a write that changes the key must trigger it.</para>
 /// </summary>
 internal sealed class RedisModel
 {
+    private const string Watch = "watch";
+
+    private static readonly KeyState Triggered = new("triggered");
     private static readonly Answer WrongType = Answer.Error("WRONGTYPE");
     private static readonly Answer Error = Answer.Error("ERR");
 
@@ -18,6 +22,8 @@ internal sealed class RedisModel
     private RedisModel(Keyspace keys, Call call) => (_keys, _call) = (keys, call);
 
     public static Keyspace Empty { get; } = Keyspace.Empty.WithComparers(StringComparer.Ordinal);
+
+    private string WatchName => string.Create(CultureInfo.InvariantCulture, $"{_call.Connection} at {_call.Sent.TotalMilliseconds}");
 
     /// <summary>
     /// Returns the possible results of a call that takes effect by the time <paramref name="latest"/>. There are several if one of its keys
@@ -37,11 +43,22 @@ internal sealed class RedisModel
 
         foreach (var start in starts)
         {
-            var model = new RedisModel(start, call);
-            var answers = call.Request.Commands.Select(command => model.Run(command.Words)).ToList();
-            yield return (call.Request.Form == RequestForm.Command ? answers[0] : Answer.Array(answers), model._keys);
+            foreach (var request in VariantsOf(call.Request))
+            {
+                var model = new RedisModel(start, call);
+                model.TriggerWatches(before: keys);
+                var answer = model.Run(request);
+                model.TriggerWatches(before: start);
+                yield return (answer, model._keys);
+            }
         }
     }
+
+    // A pop that has waited takes from the list that was filled first, which need not be the first that it names.
+    private static Request[] VariantsOf(Request request) =>
+        request is { Form: RequestForm.Command, Commands: [{ Words: ["BLPOP", var first, var second, var timeout] }] }
+            ? [request, Request.Parse($"BLPOP {second} {first} {timeout}")]
+            : [request];
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 
@@ -54,9 +71,52 @@ internal sealed class RedisModel
     private static IEnumerable<KeyValuePair<string, string>> ByScore(KeyState set) =>
         set.Members.OrderBy(static member => Number(member.Value));
 
+    private Answer Run(Request request)
+    {
+        if (request.Watched is not null)
+        {
+            var watch = Find(WatchName);
+            Delete(WatchName);
+            if (watch == Triggered)
+            {
+                return Answer.Nil;
+            }
+        }
+
+        var answers = request.Commands.Select(command => Run(command.Words)).ToList();
+        return request.Form switch
+        {
+            RequestForm.Command => answers[0],
+            RequestForm.Store => Answer.Ok,
+            _ => Answer.Array(answers),
+        };
+    }
+
+    private Answer BeginWatch(string key)
+    {
+        _keys = _keys.SetItem(WatchName, new KeyState(Watch) { Value = key });
+        return Answer.Ok;
+    }
+
+    private void TriggerWatches(Keyspace before)
+    {
+        foreach (var (name, state) in _keys)
+        {
+            if (state is { Type: Watch, Value: { } key } && Contents(before.GetValueOrDefault(key)) != Contents(Find(key)))
+            {
+                _keys = _keys.SetItem(name, Triggered);
+            }
+        }
+
+        // Redis ignores consumer groups here. Two expiries may be the same moment, although their windows differ.
+        static (string?, bool) Contents(KeyState? key) =>
+            key is null ? default : ((key with { Delivered = null, Expiry = null }).ToString(), key.Expiry is null);
+    }
+
     private Answer Run(string[] words) =>
         words switch
         {
+            ["WATCH", var key] => BeginWatch(key),
             ["DEL", .. var keys] => Answer.Integer(keys.Count(Delete)),
             ["EXISTS", .. var keys] => Answer.Integer(keys.Count(_keys.ContainsKey)),
             ["TYPE", var key] => new Answer(Find(key)?.Type ?? "none"),
@@ -74,6 +134,8 @@ internal sealed class RedisModel
             ["MSETNX", .. var pairs] => SetAll(pairs, Answer.Flag(true)),
             ["SMOVE", var from, var to, var member] => MoveMember(from, to, member),
             ["RPOPLPUSH", var from, var to] => MoveItem(from, to),
+            ["BLPOP", .. var keys, _] => PopFirst(keys),
+            ["XADD" or "XLEN" or "XRANGE" or "XGROUP" or "XREADGROUP", ..] => RunOn("stream", words, OnStream),
             ["GET" or "GETSET" or "GETDEL" or "INCR" or "APPEND", ..] => RunOn("string", words, OnString),
             ["HSET" or "HSETNX" or "HDEL" or "HINCRBY" or "HGET" or "HGETALL", ..] => RunOn("hash", words, OnMembers),
             ["SADD" or "SREM" or "SISMEMBER" or "SMEMBERS" or "SCARD", ..] => RunOn("set", words, OnMembers),
@@ -84,13 +146,14 @@ internal sealed class RedisModel
 
     private Answer RunOn(string type, string[] words, Func<KeyState, string[], (Answer, KeyState)> run)
     {
-        if (HasOtherType(words[1], type))
+        var key = new RedisCommand(words).Keys.Single();
+        if (HasOtherType(key, type))
         {
             return WrongType;
         }
 
-        var (answer, after) = run(Find(words[1]) ?? new KeyState(type), words);
-        _keys = after.IsEmpty ? _keys.Remove(words[1]) : _keys.SetItem(words[1], after);
+        var (answer, after) = run(Find(key) ?? new KeyState(type), words);
+        _keys = after.IsEmpty ? _keys.Remove(key) : _keys.SetItem(key, after);
         return answer;
     }
 
@@ -153,6 +216,31 @@ internal sealed class RedisModel
             ["LLEN", _] => (Answer.Integer(key.Items.Count), key),
             _ => throw NotModelled(words),
         };
+
+    private static (Answer, KeyState) OnStream(KeyState key, string[] words)
+    {
+        return words switch
+        {
+            ["XADD", _, "*", "f", var value] => (Answer.EntryId, key with { Items = key.Items.Add(value) }),
+            ["XLEN", _] => (Answer.Integer(key.Items.Count), key),
+            ["XRANGE", _, "-", "+"] => (Entries(key.Items), key),
+            ["XGROUP", "CREATE", ..] when key.Delivered is not null => (Answer.Error("BUSYGROUP"), key),
+            ["XGROUP", "CREATE", _, "g", "0", "MKSTREAM"] => (Answer.Ok, key with { Delivered = 0 }),
+            ["XREADGROUP", ..] when key.Delivered is null => (Answer.Error("NOGROUP"), key),
+            ["XREADGROUP", ..] when key.Delivered == key.Items.Count => (Answer.Nil, key),
+            ["XREADGROUP", "GROUP", "g", _, "STREAMS", var name, ">"] => (
+                Answer.Array([Answer.Array([Answer.Bulk(name), Entries(key.Items.Skip(key.Delivered ?? 0))])]),
+                key with
+                {
+                    Delivered = key.Items.Count,
+                }
+            ),
+            _ => throw NotModelled(words),
+        };
+
+        static Answer Entries(IEnumerable<string> values) =>
+            Answer.Array(values.Select(static value => Answer.Array([Answer.EntryId, Pairs([new("f", value)])])));
+    }
 
     private static NotSupportedException NotModelled(string[] words) => new($"The model does not know {string.Join(' ', words)}.");
 
@@ -228,6 +316,12 @@ internal sealed class RedisModel
 
         return Answer.Flag(isMember);
     }
+
+    // A pop that has waited takes effect when it finds an item. One that times out must have found all its lists empty at some moment.
+    private Answer PopFirst(string[] keys) =>
+        Array.Find(keys, _keys.ContainsKey) is not { } key ? Answer.Nil
+        : HasOtherType(key, "list") ? WrongType
+        : Answer.Array([Answer.Bulk(key), Run(["LPOP", key])]);
 
     private Answer MoveItem(string from, string to)
     {

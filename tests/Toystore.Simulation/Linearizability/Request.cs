@@ -8,10 +8,16 @@ internal enum RequestForm
     Command,
     Transaction,
     Script,
+
+    /// <summary>A last-write-wins <c>SET</c> or <c>DEL</c> through <c>IToystore</c>. Both answer <c>OK</c>.</summary>
+    Store,
 }
 
-/// <summary>A command, transaction or script: <c>GET a</c>, <c>MULTI GET a; DEL b</c> or <c>EVAL GET a; DEL b</c>.</summary>
-internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Commands)
+/// <summary>
+/// A command, transaction or script: <c>GET a</c>, <c>MULTI GET a; DEL b</c>, <c>EVAL GET a; DEL b</c> or <c>STORE DEL a</c>. The
+/// transaction <c>WATCHING a DEL b</c> has the <paramref name="Watched"/> key <c>a</c>, and follows a <c>WATCH a</c> in its pipeline.
+/// </summary>
+internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Commands, string? Watched = null)
 {
     // Each command stands in ARGV behind the number of its words.
     private const string Script = """
@@ -24,7 +30,8 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
         return replies
         """;
 
-    public IReadOnlyList<string> Keys { get; } = [.. Commands.SelectMany(static command => command.Keys).Distinct()];
+    public IReadOnlyList<string> Keys { get; } =
+    [.. Commands.SelectMany(static command => command.Keys).Append(Watched).OfType<string>().Distinct()];
 
     /// <summary>The keys that the request may change.</summary>
     public IEnumerable<string> WrittenKeys => Commands.Where(static command => command.Writes).SelectMany(static command => command.Keys);
@@ -32,14 +39,20 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
     public bool Writes => WrittenKeys.Any();
 
     /// <inheritdoc cref="RedisCommand.IsPlain"/>
-    public bool IsPlain => Form == RequestForm.Command && Commands[0].IsPlain;
+    public bool IsPlain => Form == RequestForm.Store || (Form == RequestForm.Command && Commands[0].IsPlain);
 
     public static Request Parse(string text)
     {
+        if (text.Split(' ', 3) is ["WATCHING", var watched, var queued])
+        {
+            return new Request(RequestForm.Transaction, Parse(queued).Commands, watched);
+        }
+
         var (form, commands) = text.Split(' ', 2) switch
         {
             ["MULTI", var rest] => (RequestForm.Transaction, rest),
             ["EVAL", var rest] => (RequestForm.Script, rest),
+            ["STORE", var rest] => (RequestForm.Store, rest),
             _ => (RequestForm.Command, text),
         };
         return new Request(form, [.. commands.Split("; ").Select(static command => new RedisCommand(command.Split(' ')))]);
@@ -70,6 +83,8 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
     public override string ToString() =>
         Form switch
         {
+            RequestForm.Store => $"STORE {Commands[0]}",
+            RequestForm.Transaction when Watched is not null => $"WATCHING {Watched} {string.Join("; ", Commands)}",
             RequestForm.Transaction => $"MULTI {string.Join("; ", Commands)}",
             RequestForm.Script => $"EVAL {string.Join("; ", Commands)}",
             _ => Commands[0].ToString(),

@@ -24,7 +24,14 @@ internal sealed class RequestGenerator
         new(Atomic: ["HINCRBY k m 1", "HSETNX k m v"], Others: ["HSET k m v", "HGETALL k", "HDEL k m", "HGET k m"]),
         new(Atomic: ["SMOVE k j m"], Others: ["SADD k m", "SMEMBERS k", "SREM k m", "SISMEMBER k m", "SCARD k"]),
         new(Atomic: ["ZPOPMIN k", "ZINCRBY k 1 m"], Others: ["ZADD k v m", "ZRANGE k 0 -1 WITHSCORES", "ZREM k m"]),
-        new(Atomic: ["LPOP k", "RPOP k", "RPOPLPUSH k j"], Others: ["RPUSH k v", "LRANGE k 0 -1", "LPUSH k v", "LLEN k"]),
+        new(
+            Atomic: ["LPOP k", "RPOP k", "RPOPLPUSH k j"],
+            Others: ["RPUSH k v", "LRANGE k 0 -1", "LPUSH k v", "LLEN k", "BLPOP k 0.02", "BLPOP k j 0.02"]
+        ),
+        new(
+            Atomic: ["XGROUP CREATE k g 0 MKSTREAM", "XREADGROUP GROUP g c STREAMS k >", "XREADGROUP GROUP g d STREAMS k >"],
+            Others: ["XADD k * f v", "XRANGE k - +", "XLEN k"]
+        ),
     ];
 
     private static readonly string[] All = [.. Types.Append(AnyType).SelectMany(static family => family.All)];
@@ -41,23 +48,26 @@ internal sealed class RequestGenerator
         _mix = mix;
         _keys = [.. mix.Tags.Select((tag, index) => $"{{{tag}}}{name}{(char)('a' + index)}")];
         _random = random;
-        var type = random.Next(3) == 0 ? Types[0] : Pick(Types); // strings have the most paths
-        _selection = [.. type.Others[..2], .. type.All.Where(_ => random.Next(3) > 0), .. AnyType.All.Where(_ => random.Next(3) == 0)];
+        var type = random.Next(2) == 0 ? Types[0] : Pick(Types); // strings have the most paths
+        var basics = Enumerable.Repeat(type.Others[..2], random.Next(1, 4)).SelectMany(static pair => pair);
+        _selection = [.. basics, .. type.All.Where(_ => random.Next(3) > 0), .. AnyType.All.Where(_ => random.Next(3) == 0)];
     }
 
-    public Request Next()
+    /// <summary>Returns the requests that a client sends together. A write through <c>IToystore</c> is always alone.</summary>
+    public IReadOnlyList<Request> NextPipeline()
     {
-        var form = _random.Next(10) switch
+        var (key, create, read) = (Pick(_keys), _selection[0], _selection[1]);
+        return _random.Next(12) switch
         {
-            0 => RequestForm.Transaction,
-            1 => RequestForm.Script,
-            _ => RequestForm.Command,
+            0 when !_mix.IsAtomicOnly => [new(RequestForm.Store, [Fill(create == "SET k v" ? Pick([create, "DEL k"]) : "DEL k", key)])],
+            1 when !_mix.IsAtomicOnly =>
+            [
+                new(RequestForm.Command, [Fill("WATCH k", key)]),
+                new(RequestForm.Command, [Fill(read, key)]),
+                new(RequestForm.Transaction, [Fill(read, key), Fill(Pick(_selection), Pick(_keys))], Watched: key),
+            ],
+            _ => [.. Enumerable.Range(0, _random.Next(1, _mix.PipelineMax + 1)).Select(_ => Next())],
         };
-        var count = form == RequestForm.Command ? 1 : _random.Next(2, 5);
-        var templates = Enumerable.Range(0, count).Select(_ => Pick(_random.Next(12) == 0 ? All : _selection)).ToList();
-        var mustBeAtomic = _mix.IsAtomicOnly || (_mix.HasAtomicTransactions && form == RequestForm.Transaction);
-        var needsScript = mustBeAtomic && !templates.Intersect(Atomic).Any();
-        return new Request(needsScript ? RequestForm.Script : form, templates.ConvertAll(template => Fill(template, Pick(_keys))));
     }
 
     /// <summary>Returns requests that show the contents of all keys, whatever their types, and then whether they have an expiry.</summary>
@@ -72,6 +82,28 @@ internal sealed class RequestGenerator
 
             yield return new Request(RequestForm.Script, [.. Types.Select(type => Fill(type.Others[1], key)), Fill("PERSIST k", key)]);
         }
+    }
+
+    private Request Next()
+    {
+        var form = _random.Next(10) switch
+        {
+            0 => RequestForm.Transaction,
+            1 => RequestForm.Script,
+            _ => RequestForm.Command,
+        };
+        var count = form == RequestForm.Command ? 1 : _random.Next(2, 5);
+        var templates = Enumerable.Range(0, count).Select(_ => Pick(_random.Next(12) == 0 ? All : _selection)).ToList();
+        form = _mix.IsAtomicOnly && !templates.Intersect(Atomic).Any() ? RequestForm.Script : form;
+        if (form == RequestForm.Script)
+        {
+            // Redis 7.0 allows no blocking command in a script.
+            templates = templates.ConvertAll(static template =>
+                template.StartsWith("BLPOP", StringComparison.Ordinal) ? "LPOP k" : template
+            );
+        }
+
+        return new Request(form, templates.ConvertAll(template => Fill(template, Pick(_keys))));
     }
 
     private RedisCommand Fill(string template, string key)

@@ -11,9 +11,6 @@ internal sealed record RequestMix
     /// <summary>True if every request is an atomic operation. Other commands then occur only in scripts and transactions.</summary>
     public bool IsAtomicOnly { get; init; }
 
-    /// <summary>True if every transaction has an atomic command. Any other may run in parts when its node has no majority.</summary>
-    public bool HasAtomicTransactions { get; init; }
-
     /// <summary>The most requests that a client sends together.</summary>
     public int PipelineMax { get; init; } = 1;
 

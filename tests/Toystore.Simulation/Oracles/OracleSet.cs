@@ -46,7 +46,7 @@ internal sealed class OracleSet
             new Deadlines(cluster),
             new ErrorLogs(cluster),
             new Hints(cluster, History),
-            new Scrubbed(cluster, History, Bank),
+            new Scrubbed(cluster, History),
             new Floors(cluster, History),
             new Trees(cluster, History),
             new Convergence(cluster, History),

@@ -8,7 +8,7 @@ namespace Toystore.Simulation.Oracles;
 /// Records that have rotted while nobody reads them: once everything works again, those who own them find out, and have them given back by
 /// the others within a bound of time. Looks before anybody reads again, in runs in which a record was garbled.
 /// </summary>
-internal sealed class Scrubbed(IClusterUnderTest cluster, History history, BankBalances bank) : IOracle
+internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOracle
 {
     /// <summary>
     /// How long it may take, from when everything works: a pause of the scrubber (<see cref="Topologies.ScrubPause"/>), and some attempts.
@@ -20,7 +20,7 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history, BankB
     public async Task MendedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
-        while ((Rotten() ?? RottenInBank()) is { } rotten)
+        while ((Rotten() ?? RottenAnywhere()) is { } rotten)
         {
             if (cluster.Loop.Now >= until)
             {
@@ -39,10 +39,10 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history, BankB
         }
     }
 
-    // The history does not list the bank's keys, elements and receipts, so this looks at the whole disks.
-    private string? RottenInBank()
+    // The history does not list the keys, elements and receipts of these runs, so this looks at the whole disks.
+    private string? RottenAnywhere()
     {
-        if (bank.Plan is null)
+        if (!cluster.ExcusesNoDamage)
         {
             return null;
         }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Simulation.Chances;
+using Toystore.Simulation.Faults;
 using Toystore.Simulation.Linearizability;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Worlds;
@@ -18,16 +19,24 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     private const int AuditTries = 30;
 
     private readonly List<Episode> _episodes = [];
+    private readonly List<Episode> _unchecked = [];
+    private bool _isRaised = !plan.RaisesLevel;
 
     public IEnumerable<Call> Calls => _episodes.SelectMany(static episode => episode.Calls);
 
     private TimeSpan Now => TimeSpan.FromTicks(world.Loop.Now);
 
-    /// <summary>Sends pipelines to any node, until the world's time has come.</summary>
-    public Task RunAsync(long until) =>
-        Task.WhenAll(
-            Enumerable.Range(0, plan.Clients).Select(client => RunAsync($"o{client}", world.For($"order client {client}"), until))
-        );
+    /// <summary>Sends pipelines to any node, until the world's time has come, and for a while after a raise of the level.</summary>
+    public Task RunAsync(long until)
+    {
+        var raising = plan.RaisesLevel ? RaiseAsync() : Task.CompletedTask;
+        var clients = Enumerable
+            .Range(0, plan.Clients)
+            .Select(client => RunAsync($"o{client}", world.For($"order client {client}"), IsOver));
+        return Task.WhenAll(clients.Append(raising));
+
+        bool IsOver() => world.Loop.Now >= until && raising.IsCompleted;
+    }
 
     /// <summary>Reads all keys after the faults have ended, and checks the histories.</summary>
     public async Task EndAsync()
@@ -40,7 +49,12 @@ internal sealed class OrderClients(World world, OrderPlan plan)
                 await AuditAsync(episode, request, chance);
             }
 
-            var (verdict, explanation) = OrderSearch.Check(episode.Calls, plan.Mix.Scope);
+            if (_unchecked.Contains(episode))
+            {
+                continue;
+            }
+
+            var (verdict, explanation) = OrderSearch.Check(episode.Calls, episode.Mix.Scope);
             if (verdict != Verdict.Linearizable)
             {
                 var kind = verdict == Verdict.OutOfBudget ? FailureKind.Unchecked : FailureKind.Linearizability;
@@ -69,9 +83,19 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             _ => throw new InvalidOperationException($"{reply} is no reply for a client"),
         };
 
-    private async Task RunAsync(string name, Chance chance, long until)
+    private async Task RaiseAsync()
     {
-        while (world.Loop.Now < until)
+        var chance = world.For("raise");
+        await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 2));
+        await new LevelRaise(world, chance).RunAsync();
+        _isRaised = true;
+        BeginEpisode();
+        await world.Loop.PassAsync(world.Shape.Duration / 3);
+    }
+
+    private async Task RunAsync(string name, Chance chance, Func<bool> isOver)
+    {
+        while (!isOver())
         {
             var untilBeat = TimeSpan.FromTicks(plan.Beat.Ticks - (world.Loop.Now % plan.Beat.Ticks));
             await world.Loop.PassAsync(untilBeat + chance.Exponential(2 * (world.Shape.WireDelay + world.Shape.SyncDelay)));
@@ -87,11 +111,22 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     {
         if (_episodes is [] or [.., { IsFull: true }])
         {
-            var name = $"{OrderPlan.Prefix}{_episodes.Count}";
-            _episodes.Add(new Episode(plan.Mix, name, world.For(name)));
+            BeginEpisode();
         }
 
         return _episodes[^1];
+    }
+
+    // Before the raise, only atomic operations are linearizable. They take turns with the whole mix, which just has to get its answers.
+    private void BeginEpisode()
+    {
+        var name = $"{OrderPlan.Prefix}{_episodes.Count}";
+        var mix = _isRaised || _episodes.Count % 2 == 1 ? plan.Mix : plan.Mix with { IsAtomicOnly = true, Scope = OrderScope.Key };
+        _episodes.Add(new Episode(mix, name, world.For(name)));
+        if (!_isRaised && !mix.IsAtomicOnly)
+        {
+            _unchecked.Add(_episodes[^1]);
+        }
     }
 
     private async Task AuditAsync(Episode episode, Request request, Chance chance)
@@ -118,7 +153,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             node,
             async engine =>
             {
-                var connection = new RedisPipeline(engine, new RedisSession(world, node).KeysOf(engine));
+                var connection = new OrderConnection(engine, new RedisSession(world, node).KeysOf(engine));
                 await connection.RunAsync(pipeline, (call, reply) => EventLoop.Outside(() => End(call, reply, node)));
                 return true;
             },
@@ -137,12 +172,12 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         call.End(AnswerOf(reply), Now);
         var told = reply is Reply.Error(var text) ? $"{call} ({text})" : call.ToString();
         world.Trace.Note(call.Connection, $"is told {told}");
-        if (call.Outcome != CallOutcome.Done && world.Shape.FaultKinds.Count == 0)
+        if (call.HasFailed && world.Shape.FaultKinds.Count == 0)
         {
             world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request failed in a healthy cluster: {told}");
         }
 
-        var isSpared = world.Shape.HasOneFault && node != world.Shape.Victim;
+        var isSpared = world.Shape.FaultReach == FaultReach.VictimOnce && node != world.Shape.Victim;
         if (isSpared && call is { Outcome: CallOutcome.Unknown, Request: { Writes: true, IsPlain: false } })
         {
             world.Violations.Add(

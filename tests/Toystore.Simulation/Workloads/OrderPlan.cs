@@ -11,5 +11,8 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>A part of all keys that these clients write.</summary>
     public const string Prefix = "ord:";
 
-    public override string ToString() => $"{Clients} clients with {Mix}";
+    /// <summary>True if the cluster is founded at the level before the one order, and raised while the clients work.</summary>
+    public bool RaisesLevel { get; init; }
+
+    public override string ToString() => $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Healing;
@@ -135,6 +136,9 @@ internal sealed record Shape
     /// <summary>The work of the clients whose histories must be linearizable; null if there are none.</summary>
     public OrderPlan? Order { get; init; }
 
+    /// <summary>The cluster's settings. One that is founded below their level has the defaults until they are changed.</summary>
+    public ClusterSettings Settings { get; init; }
+
     /// <summary>True if the run begins with a <see cref="TroubledLeader"/>.</summary>
     public bool TroublesLeader { get; init; }
 
@@ -209,8 +213,11 @@ internal sealed record Shape
     /// <summary>Kinds of faults of this run.</summary>
     public IReadOnlyList<FaultKind> FaultKinds { get; init; } = [];
 
-    /// <summary>True if the run has at most one fault, which hits the <see cref="Victim"/>.</summary>
-    public bool HasOneFault { get; init; }
+    /// <summary>The nodes and links that faults may hit.</summary>
+    public FaultReach FaultReach { get; init; }
+
+    /// <summary>True if an oracle of this run takes no damaged disk as an excuse.</summary>
+    public bool ExcusesNoDamage => Bank is not null || Order is not null;
 
     /// <summary>The mean pause between two faults.</summary>
     public TimeSpan FaultPause { get; init; } = TimeSpan.FromMilliseconds(200);
@@ -304,6 +311,7 @@ internal sealed record Shape
             QueuedBytesMax = chance.Hits(0.15) ? chance.Next(4 << 10, 128 << 10) : 64 << 20,
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Shuffles = chance.Hits(0.7),
+            Settings = new(Chance.For(seed, "command order").Pick([CommandOrder.Slot, CommandOrder.All]), WithoutMajority.Merge),
             BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
             PromptHintsMax = seed % 1_000_000 >= FirstWaiting ? (int)(seed % 3) : NodeSeams.DefaultPromptHintsMax,
         };
@@ -401,7 +409,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

@@ -133,7 +133,8 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     var running = Running = new NodeLifetime(
                         setup with
                         {
-                            LevelToFound = life.Level,
+                            LevelToFound = world.Shape.Order is { RaisesLevel: true } ? ClusterLevel.OfOneOrder - 1 : life.Level,
+                            SettingsToFound = world.Shape.Settings,
                         },
                         world.Options,
                         new NodeSeams(store, isBefore ? ReleaseBefore.On(network) : network, clock, chance.Fork("engine"), _log)

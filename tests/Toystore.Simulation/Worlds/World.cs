@@ -150,6 +150,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool AllowsStaleReads => Shape.AllowsStaleReads;
 
+    public bool ExcusesNoDamage => Shape.ExcusesNoDamage;
+
     public WriteDurability Durability => Shape.Durability;
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;

@@ -21,6 +21,7 @@ public sealed class OrderSearchTests
     [InlineData("'2'", "'1'", "a 0..1 SET k 1 -> OK", "a 2..5 SET k 2 -> OK", "b 2..5 EXPIRE k 60 -> 1", "a 6..7 GET k -> ?")]
     [InlineData("'6'", "'5'", "a 0..3 SET k 5 -> OK", "b 0..3 INCR k -> 6", "a 4..5 GET k -> ?")]
     [InlineData("'5'", "'1'", "a 0..3 SET k 5 -> OK", "b 0..3 INCR k -> 1", "a 4..5 GET k -> ?")]
+    [InlineData("nil", "'2'", "a 0..1 STORE SET k 1 -> OK", "a 2..5 STORE DEL k -> OK", "b 2..5 INCR k -> 2", "a 6..7 GET k -> ?")]
     public void A_race_undoes_no_write(string good, string bad, params string[] calls) => AssertTellsApart(good, bad, calls);
 
     [Theory]
@@ -73,6 +74,33 @@ public sealed class OrderSearchTests
     [InlineData("0", "1", "a 0..1 SADD k x -> 1", "a 2..3 PEXPIRE k 9 -> 1", "a 4..5 RENAME k j -> OK", "a 20..21 SCARD j -> ?")]
     [InlineData("'6'", "'1'", "a 0..1 SET k 5 PX 50 -> OK", "a 2..3 INCR k -> -UNKNOWN", "a 4..5 GET k -> ?")]
     public void A_key_expires_on_time_and_stays_gone(string good, string bad, params string[] calls) => AssertTellsApart(good, bad, calls);
+
+    [Theory]
+    [InlineData("nil", "[6]", "a 0..1 WATCH k -> OK", "b 2..3 SET k 5 -> OK", "a 0..9 WATCHING k INCR k -> ?")]
+    [InlineData("[1]", "[6]", "a 0..9 WATCH k -> OK", "a 0..9 GET k -> nil", "a 0..9 WATCHING k INCR k -> ?", "b 2..3 SET k 5 -> OK")]
+    [InlineData("nil", "'1'", "a 0..1 WATCH k -> OK", "a 0..2 WATCHING k INCR j -> nil", "a 3..4 GET j -> ?")]
+    public void A_watched_transaction_runs_only_on_an_unchanged_key(string good, string bad, params string[] calls) =>
+        AssertTellsApart(good, bad, calls);
+
+    [Theory]
+    [InlineData("['q', '1']", "nil", "a 0..1 RPUSH q 1 -> 1", "b 2..30 BLPOP p q 0.02 -> ?")]
+    [InlineData("1", "0", "a 0..30 BLPOP q 0.02 -> nil", "b 20..29 RPUSH q 1 -> 1", "b 31..32 LLEN q -> ?")]
+    public void A_blocking_pop_neither_misses_nor_loses_an_item(string good, string bad, params string[] calls) =>
+        AssertTellsApart(good, bad, calls);
+
+    [Fact]
+    public void A_consumer_group_skips_no_entry() =>
+        AssertTellsApart(
+            "[['k', [[id, ['f', '1']]]]]",
+            "nil",
+            [
+                "a 0..1 XGROUP CREATE k g 0 MKSTREAM -> OK",
+                "a 2..7 XADD k * f 1 -> '2-0'",
+                "b 3..4 XADD k * f 2 -> '3-0'",
+                "b 5..6 XREADGROUP GROUP g c STREAMS k > -> [['k', [[id, ['f', '2']]]]]",
+                "b 8..9 XREADGROUP GROUP g c STREAMS k > -> ?",
+            ]
+        );
 
     [Fact]
     public void A_pipeline_does_not_release_its_lock_early() =>

@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Net.Sockets;
-using System.Text;
 using Toystore.Simulation.Linearizability;
 using Toystore.Tests.Storage.Redis;
 
@@ -17,9 +15,10 @@ public sealed class RedisModelTests(RedisServer server) : IClassFixture<RedisSer
     {
         Machine.RequireProgram("redis-server");
         await server.AskAsync("CONFIG", "SET", "appendonly", "no");
+        await server.AskAsync("CONFIG", "SET", "hz", "500"); // blocking pops time out promptly
         var path = (await server.AskAsync("CONFIG", "GET", "unixsocket"))[1].ToString();
-        using Connection first = new(path),
-            second = new(path);
+        using var first = RedisWire.TryConnect(new UnixDomainSocketEndPoint(path))!;
+        using var second = RedisWire.TryConnect(new UnixDomainSocketEndPoint(path))!;
         var mix = new RequestMix
         {
             Tags = ["1", "1", "2"],
@@ -33,64 +32,24 @@ public sealed class RedisModelTests(RedisServer server) : IClassFixture<RedisSer
             while (!episode.IsFull)
             {
                 var (ofFirst, ofSecond) = (episode.BeginPipeline("a", Tick()), episode.BeginPipeline("b", Tick()));
-                ofSecond.ForEach(second.Send);
-                ofFirst.ForEach(first.Send);
-                ofFirst.ForEach(call => call.End(first.Receive(call), Tick()));
-                ofSecond.ForEach(call => call.End(second.Receive(call), Tick()));
+                second.Send(ofSecond);
+                first.Send(ofFirst);
+                ofFirst.ForEach(call => Receive(first, call));
+                ofSecond.ForEach(call => Receive(second, call));
             }
 
             var (verdict, explanation) = OrderSearch.Check(episode.Calls, OrderScope.All);
             Assert.True(verdict == Verdict.Linearizable, explanation);
-            Assert.All(episode.Calls, static call => Assert.Equal(CallOutcome.Done, call.Outcome));
+            Assert.All(episode.Calls, static call => Assert.False(call.HasFailed));
         }
     }
 
     private TimeSpan Tick() => TimeSpan.FromMilliseconds(++_ticks);
 
-    private sealed class Connection : IDisposable
+    // Redis runs a write through IToystore as the command that it stands for.
+    private void Receive(RedisWire wire, Call call)
     {
-        private readonly StreamReader _reader;
-
-        public Connection(string path)
-        {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            socket.Connect(new UnixDomainSocketEndPoint(path));
-            _reader = new StreamReader(new NetworkStream(socket, ownsSocket: true));
-        }
-
-        public void Send(Call call)
-        {
-            foreach (var words in CommandsOf(call.Request))
-            {
-                var bulks = string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"));
-                _reader.BaseStream.Write(Encoding.ASCII.GetBytes($"*{words.Length}\r\n{bulks}"));
-            }
-        }
-
-        public Answer Receive(Call call) => CommandsOf(call.Request).Select(_ => Read()).ToList()[^1];
-
-        public void Dispose() => _reader.Dispose();
-
-        private static IReadOnlyList<string[]> CommandsOf(Request request) =>
-            request.Form == RequestForm.Transaction
-                ?
-                [
-                    ["MULTI"],
-                    .. request.ToSend(),
-                    ["EXEC"],
-                ]
-                : request.ToSend();
-
-        private Answer Read() =>
-            (_reader.ReadLine() ?? throw new EndOfStreamException()) switch
-            {
-                "$-1" or "*-1" => Answer.Nil,
-                ['$', ..] => Answer.Bulk(_reader.ReadLine()),
-                ['-', .. var message] => Answer.Error(message),
-                ['*', .. var count] => Answer.Array(
-                    Enumerable.Range(0, int.Parse(count, CultureInfo.InvariantCulture)).Select(_ => Read())
-                ),
-                var line => new Answer(line[1..]),
-            };
+        var answer = wire.Receive(call);
+        call.End(call.Request.Form == RequestForm.Store ? Answer.Ok : answer, Tick());
     }
 }
