@@ -14,19 +14,23 @@ internal static class KeyCommands
             WritesPlainly("del", -2, DeleteAsync) with
             {
                 KeyLast = -1,
+                TreatsKeysApart = true,
             },
             WritesPlainly("unlink", -2, DeleteAsync) with
             {
                 Events = EventRule.Named("del"),
                 KeyLast = -1,
+                TreatsKeysApart = true,
             },
             ReadsAnywhere("exists", -2, CountAsync) with
             {
                 KeyLast = -1,
+                TreatsKeysApart = true,
             },
             ReadsAnywhere("touch", -2, CountAsync) with
             {
                 KeyLast = -1,
+                TreatsKeysApart = true,
             },
             ReadsAnywhere("type", 2, TypeAsync),
             ReadsAnywhere("ttl", 2, (keys, request) => LeftAsync(keys, request, left => (left + 500) / 1000)),
@@ -55,6 +59,8 @@ internal static class KeyCommands
             },
             WritesAnywhere("copy", -3, CopyAsync) with
             {
+                IsAtomic = static request => !Enumerable.Range(3, request.Count - 3).Any(word => request.Is(word, "REPLACE"u8)),
+                FindTarget = static _ => 2,
                 MayUseOtherDatabase = true,
                 Events = EventRule.Named("copy_to"),
                 MayGrow = true,

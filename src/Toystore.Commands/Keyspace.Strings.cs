@@ -12,7 +12,7 @@ internal sealed partial class Keyspace : IKeys
 
     /// <summary>
     /// True if a command has turned out to be a step (<see cref="StoreCommand.IsAtomic"/>): a new expiry writes a string again as it was
-    /// found, which would undo what the other side of a partition has made of it.
+    /// found, which would undo what the other side of a partition has made of it. So is an entry for a stream with consumer groups.
     /// </summary>
     public bool HasTurnedAtomic { get; set; }
 
@@ -62,7 +62,12 @@ internal sealed partial class Keyspace : IKeys
 
     ValueTask<(KeyLook Look, Reply? Problem)> IKeys.LookAsync(Key key) => new((Look(key), null));
 
-    ValueTask<Reply> IKeys.DeleteAsync(Key key) => new(Reply.Of(Delete(key)));
+    // A fallback that cannot read a key writes a tombstone anyway, and counts it.
+    ValueTask<Reply> IKeys.DeleteAsync(Key key)
+    {
+        var mayExist = Level >= ClusterLevel.OfOneOrder && this[key] is { IsUnread: true, Changes: 0 };
+        return new(Reply.Of(Delete(key) || mayExist));
+    }
 
     ValueTask<Reply> IKeys.ExpireAsync(Key key, Update.Expire expire)
     {

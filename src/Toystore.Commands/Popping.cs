@@ -17,7 +17,10 @@ internal static class Popping
             KeyLast = -2,
             WaitsFor = static request => request.Timeout(request.Count - 1),
             AcrossSlotsAsync = static (runner, request) =>
-                InTurnAsync(runner, Enumerable.Range(1, request.Count - 2).Select(key => request.Derive(request[0], request[key], 0))),
+                InTurnAsync(
+                    runner,
+                    StepsOf(request, Enumerable.Range(1, request.Count - 2)).Select(keys => request.Derive([request[0], .. keys, 0]))
+                ),
         };
 
     /// <summary>
@@ -51,7 +54,7 @@ internal static class Popping
                     var rest = request.Kept().All.Skip(request.CountedKeys(counted).Last() + 1).Cast<object>().ToList();
                     return InTurnAsync(
                         runner,
-                        request.CountedKeys(counted).Select(key => request.Derive([name, 1, request[key], .. rest]))
+                        StepsOf(request, request.CountedKeys(counted)).Select(keys => request.Derive([name, keys.Count, .. keys, .. rest]))
                     );
                 },
             };
@@ -108,6 +111,9 @@ internal static class Popping
 
         return Reply.NullArray.Instance;
     }
+
+    private static IEnumerable<List<object>> StepsOf(Words request, IEnumerable<int> keys) =>
+        SlotRuns.Of(request, keys).Select(run => run.ConvertAll(key => (object)request[key]));
 
     private static async ValueTask<Reply> InTurnAsync(ICommandRunner runner, IEnumerable<Words> requests)
     {

@@ -55,6 +55,11 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if a request with keys in several slots is one atomic operation, in a cluster that has ballots.</summary>
     public bool IsAtomicAcrossSlots { get; init; }
 
+    /// <summary>
+    /// True if the command does the same to each key, so that a request can be split. Its reply is a count, a value for each key, or OK.
+    /// </summary>
+    public bool TreatsKeysApart { get; init; }
+
     /// <summary>True if the command runs a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
     public bool IsScript { get; init; }
 

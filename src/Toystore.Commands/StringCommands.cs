@@ -20,6 +20,7 @@ internal static class StringCommands
             ReadsAnywhere("mget", -2, GetManyAsync) with
             {
                 KeyLast = -1,
+                TreatsKeysApart = true,
             },
             WritesAnywhere("set", -3, SetStringCommand.RunAsync) with
             {
@@ -46,6 +47,7 @@ internal static class StringCommands
                 MayGrow = true,
                 KeyLast = -1,
                 KeyStep = 2,
+                TreatsKeysApart = true,
             },
             WritesAnywhere("msetnx", -3, SetManyIfAbsentAsync) with
             {

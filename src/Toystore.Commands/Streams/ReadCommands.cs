@@ -40,9 +40,10 @@ internal static class ReadCommands
         }
 
         var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
-        foreach (var key in options.Keys)
+        foreach (var run in SlotRuns.Of(request, options.Keys))
         {
-            var one = new WordList([.. beginning, request[key], request[key + options.Streams]]) { Database = request.Database };
+            var ids = run.Select(key => request[key + options.Streams]);
+            var one = new WordList([.. beginning, .. run.Select(key => request[key]), .. ids]) { Database = request.Database };
             switch (limit.IsExceeded ? limit.Refusal : limit.Count(await runner.RunAsync(one)))
             {
                 case Reply.Either(_, Reply.Map(var keyAndEntries)):
@@ -51,7 +52,7 @@ internal static class ReadCommands
                 case Reply.Error problem:
                     return options.Group > 0 && found.Count > 0 ? ReplyOf(found) : problem;
                 default:
-                    break; // nothing is new in this stream
+                    break; // nothing is new in these streams
             }
         }
 

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using static Toystore.Commands.StoreCommand;
 
 namespace Toystore.Commands.Streams;
@@ -65,6 +66,9 @@ internal static class StreamCommands
         {
             return Reply.Null.Instance;
         }
+
+        // A group never delivers an entry that is merged behind its position.
+        keys.HasTurnedAtomic |= keys.Level >= ClusterLevel.OfOneOrder && ConsumerGroup.ElementsOf(stream).Count > 0;
 
         var last = stream.LastId;
         if (last >= most)

@@ -24,7 +24,7 @@ namespace Toystore.Node.Backup;
 /// and nothing else, and a read tells them from the writes of clients.
 /// </para>
 /// </remarks>
-internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinator, ICommandRunner commands)
+internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinator, Routing.CommandRouter commands)
 {
     // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
     private const ulong OfProcess = (1 << 24) - 1;

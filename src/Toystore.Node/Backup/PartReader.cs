@@ -11,7 +11,7 @@ internal static class PartReader
 {
     /// <summary>Reads a page with a strict quorum; if that fails, from the owners that answer, and marks it as in doubt.</summary>
     /// <exception cref="BackupException">The query is invalid, or the collection cannot be read now.</exception>
-    public static async Task<PartPage> ReadAsync(ICommandRunner commands, PartQuery query)
+    public static async Task<PartPage> ReadAsync(CommandRouter commands, PartQuery query)
     {
         var options = new ElementReadOptions { After = query.After, IsRaw = true };
         if (
@@ -22,11 +22,11 @@ internal static class PartReader
             throw new BackupException(invalid);
         }
 
-        var (reply, doubt) = (await commands.RunAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
+        var (reply, doubt) = (await commands.ReadForBackupAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
             (reply, doubt) = (
-                await commands.RunAsync(ElementCommands.ToRead(key, options)),
+                await commands.ReadForBackupAsync(ElementCommands.ToRead(key, options)),
                 "too few owners of a collection have answered"
             );
         }

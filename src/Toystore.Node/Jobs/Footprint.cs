@@ -74,6 +74,17 @@ internal sealed class Footprint
         Changed.Clear();
     }
 
+    /// <summary>Fills an empty footprint from those of its job's parts.</summary>
+    public void Join(List<Footprint> parts)
+    {
+        IsKnown = parts.TrueForAll(static part => part.IsKnown);
+        Read.UnionWith(parts.SelectMany(static part => part.Read));
+        foreach (var (key, write) in parts.SelectMany(static part => part.Changed))
+        {
+            Changed[key] = Changed.ContainsKey(key) ? null : write;
+        }
+    }
+
     private Reply ToReply()
     {
         var changes = Changed.Select(static each =>

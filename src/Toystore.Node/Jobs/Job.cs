@@ -37,6 +37,15 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
     public ClientState? Client { get; set; }
 
+    /// <inheritdoc cref="JobOrder"/>
+    public JobOrder Order { get; set; }
+
+    /// <summary>For a transaction that only reads and merges, runs its commands one by one. Null if it must stay whole.</summary>
+    public Func<ValueTask<Reply>>? RunAsPipeline { get; set; }
+
+    /// <summary>True if the job runs under a ballot whatever its command is, unless it is sent as a fallback.</summary>
+    public bool IsOrdered => Order != JobOrder.None;
+
     /// <summary>For a blocking pop, the test whether its client has left. It is then not sent, and replies with a null.</summary>
     public Func<bool>? IsAbandoned { get; init; }
 
@@ -56,25 +65,24 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
     public bool IsAtomic => Summed.IsAtomic;
 
-    /// <summary>
-    /// True if the job runs only under a ballot. A single strict read needs none: its quorum has every answered operation.
-    /// </summary>
+    /// <summary>True if the job runs only under a ballot, even if it has no <see cref="Order"/>.</summary>
     public bool NeedsBallot => IsAtomic && (IsWrite || IsScriptOrTransaction);
 
     /// <summary>
     /// True if the job is voted on where that is possible, also just to be stored whole or to read its keys at one moment.
     /// </summary>
-    public bool WantsVote => NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
+    public bool WantsVote => IsOrdered || NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
 
     /// <summary>
-    /// True if the job is worth a <see cref="Receipt"/>, because an unknown outcome may cost a queue its item. A lock or a number is only
-    /// left unused, and the second record would double the price of taking it.
+    /// True if the job gets a <see cref="Receipt"/>. Below level 7, that is only so if an unknown outcome may cost a queue its item.
     /// </summary>
-    public bool WantsReceipt =>
-        IsWrite && NeedsBallot && (IsScriptOrTransaction || CommandOf(Commands[0]).Group is "list" or "set" or "sorted-set" or "stream");
+    public bool WantsReceipt => IsWrite && (IsOrdered || (NeedsBallot && MayUseQueue));
 
     /// <summary>True if the hub runs the job when it uses keys of several slots.</summary>
-    public bool MaySpanSlots => IsScriptOrTransaction || CommandOf(Commands[0]).IsAtomicAcrossSlots;
+    public bool MaySpanSlots => Order == JobOrder.All || AlwaysSpansSlots;
+
+    /// <summary>True if the job <see cref="MaySpanSlots"/> whatever its <see cref="Order"/> is.</summary>
+    public bool AlwaysSpansSlots => IsScriptOrTransaction || CommandOf(Commands[0]).IsAtomicAcrossSlots;
 
     /// <summary>The purpose of a job that is about its slot, and uses no key.</summary>
     public SlotPurpose Purpose =>
@@ -102,6 +110,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
     public Slot? OnlySlot => Summed.OnlySlot;
+
+    private bool MayUseQueue => IsScriptOrTransaction || CommandOf(Commands[0]).Group is "list" or "set" or "sorted-set" or "stream";
 
     private ref readonly Summary Summed
     {

@@ -25,6 +25,7 @@ internal static class JobCodec
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int HasDatabases = 4; // from ClusterLevel.OfDatabases on
     private const int WantsFootprint = 8; // from FrameFormat.VersionOfFootprints on
+    private const int OrderShift = 4; // two bits for the JobOrder, from ClusterLevel.OfOneOrder on
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -218,7 +219,7 @@ internal static class JobCodec
         }
 
         var flags = (job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
-        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint)));
+        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint) | ((int)job.Order << OrderShift)));
         if (job.User is { } user)
         {
             to.Ascii(user);
@@ -257,7 +258,7 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from)
     {
-        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint);
+        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | ((int)JobOrder.All << OrderShift));
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var (isTransaction, isStrict, commands) = ((flags & OfTransaction) != 0, from.Bool(), new WordList[from.Count(bytesEach: 2)]);
         from.Require(isTransaction || commands.Length == 1);
@@ -290,6 +291,7 @@ internal static class JobCodec
         {
             IsTransaction = isTransaction,
             IsStrict = isStrict,
+            Order = (JobOrder)(flags >> OrderShift),
             User = user,
             Watched = watched,
             Foreign = foreign,

@@ -11,6 +11,7 @@ namespace Toystore.Node.Requests;
 /// One request's walk to the node that runs it, for Redis jobs and conditional writes alike. The caller asks the node of
 /// <see cref="Choice"/> and passes its reply to <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
 /// </summary>
+/// <remarks>From level 7 on, this is the one place that decides on a fallback (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch
 {
     private const int RedirectsMax = 4;
@@ -18,6 +19,11 @@ internal struct LeaderSearch
     private static readonly WriteOutcome.NotDone NoOwner = new(
         NotDoneReason.Unavailable,
         "No owner of the key can be reached; nothing was done."
+    );
+
+    private static readonly WriteOutcome.NotDone NoMajority = new(
+        NotDoneReason.Unavailable,
+        "A majority of the key's owners cannot be reached; nothing was done. Try again when more nodes are up."
     );
 
     private readonly CoordinationParts _parts;
@@ -28,11 +34,14 @@ internal struct LeaderSearch
     private Func<NodeId, CandidateState> _stateOf;
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
     private int _redirects;
+    private int _busyOwners; // they can be reached, but are overloaded or on another topology
+    private NodeId[] _withoutMajority = []; // the owners that cannot have the request voted on
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
     public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
     {
-        (_parts, _cluster, _slot, _kind, _deadline) = (parts, cluster, slot, kind, deadline);
+        (_parts, _cluster, _slot, _deadline) = (parts, cluster, slot, deadline);
+        _kind = kind == OperationKind.Merging && cluster.RefusesWithoutMajority ? OperationKind.Atomic : kind;
         _stateOf = parts.Leaders.States;
         var hub = slot is { } only ? parts.Leaders.HubOf(only) : default;
         Choice =
@@ -51,6 +60,9 @@ internal struct LeaderSearch
     public readonly bool MayGiveUp =>
         _cluster.HasBallots && (Choice.Role != LeaderRole.Owner || _cluster.Ring.Owners(_slot!.Value).Length > 2);
 
+    // Below level 7, operations that merge go to a fallback whenever no leader is found.
+    private readonly bool FallsBackFreely => _kind == OperationKind.Merging && _slot is not null && !_cluster.HasOneOrder;
+
     /// <summary>Returns a node's refusal to lead as the outcome of a write.</summary>
     public static WriteOutcome.NotDone OutcomeOf(PeerReply.Refused refused) =>
         refused switch
@@ -66,6 +78,9 @@ internal struct LeaderSearch
         var node = Choice.Node!.Value;
         switch (reply)
         {
+            case PeerReply.Redirected(var to) when ShowsNoMajority(to):
+                SkipWithoutMajority();
+                return true;
             case PeerReply.Redirected(var to):
                 Follow(to);
                 return true;
@@ -74,10 +89,10 @@ internal struct LeaderSearch
             case PeerReply.Written(WriteOutcome.NotDone refusal):
                 return TrySkip(refusal);
             case PeerReply.StaleEpoch(var theirs):
-                Skip(CandidateState.Declining, Refusals.Transient($"{node} is at topology {theirs}; nothing was done."));
+                SkipBusy(Refusals.Transient($"{node} is at topology {theirs}; nothing was done."));
                 return true;
             case PeerReply.Overloaded:
-                Skip(CandidateState.Declining, new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
+                SkipBusy(new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
                 return true;
             case PeerReply.Unreachable(var detail):
                 var state = _parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
@@ -116,6 +131,38 @@ internal struct LeaderSearch
         return true;
     }
 
+    // An owner that leaves the slot to a leader without a majority cannot help either.
+    private readonly bool ShowsNoMajority(Redirect to) =>
+        to.Role == LeaderRole.Fallback || (to.Role == LeaderRole.Owner && _withoutMajority.Contains(to.Leader));
+
+    // The hub speaks for all owners, since only it can recover a transaction across slots. So does this node: the owners that
+    // it has missed would not answer a job either, whose outcome would then be unknown.
+    private void SkipWithoutMajority()
+    {
+        var asked = Choice;
+        Refusal = NoMajority;
+        _relay = default;
+        if (_slot is not { } slot || asked.IsFallback || _deadline.HasPassed(_parts.Time))
+        {
+            Choice = default;
+            return;
+        }
+
+        var speaksForAll = asked.Role != LeaderRole.Owner || asked.Node == _cluster.Self;
+        _withoutMajority = speaksForAll ? [.. _cluster.Ring.Owners(slot)] : [.. _withoutMajority, asked.Node!.Value];
+        Choice = Choose(toHub: false);
+    }
+
+    private void SkipBusy(WriteOutcome.NotDone refusal)
+    {
+        if (!Choice.IsFallback && _slot is { } slot && _cluster.Ring.Owners(slot).Contains(Choice.Node!.Value))
+        {
+            _busyOwners++;
+        }
+
+        Skip(CandidateState.Declining, refusal);
+    }
+
     private void Skip(CandidateState state, WriteOutcome.NotDone refusal, bool wasReached = true)
     {
         var (asked, node) = (Choice, Choice.Node!.Value);
@@ -134,7 +181,7 @@ internal struct LeaderSearch
         Choice =
             asked.IsLastResort || _deadline.HasPassed(_parts.Time) ? default
             : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
-            : Choose(toHub: asked.Role == LeaderRole.Borrower && (_slot is null || _kind != OperationKind.Merging));
+            : Choose(toHub: asked.Role == LeaderRole.Borrower && !FallsBackFreely);
         _relay = default;
     }
 
@@ -155,7 +202,7 @@ internal struct LeaderSearch
     {
         if (_redirects > RedirectsMax)
         {
-            return _kind == OperationKind.Merging && _slot is not null && _redirects == RedirectsMax + 1 ? Choose(toHub: false) : default;
+            return FallsBackFreely && _redirects == RedirectsMax + 1 ? Choose(toHub: false) : default;
         }
 
         if (_cluster.Ring.Member(to.Leader) is null)
@@ -174,13 +221,32 @@ internal struct LeaderSearch
 
     private readonly LeaderChoice Choose(bool toHub)
     {
-        var choice = toHub ? Leadership.ChooseHub(_cluster, _stateOf) : Leadership.Choose(_cluster, _slot!.Value, _kind, _stateOf);
+        var choice = toHub ? Leadership.ChooseHub(_cluster, _stateOf) : ChooseInSlot(_slot!.Value);
         if (choice.Node is { } node && _parts.Leaders.RelayTo(node) is { } relay)
         {
             choice = choice with { Via = relay };
         }
 
-        // Operations that merge end at a fallback if the nodes keep naming each other.
+        // Below level 7, operations that merge end at a fallback if the nodes keep naming each other.
         return !toHub && _redirects > RedirectsMax ? choice with { IsFallback = true } : choice;
+    }
+
+    // Every owner that might have the request voted on is asked before any fallback.
+    private readonly LeaderChoice ChooseInSlot(Slot slot)
+    {
+        var stateOf = _stateOf;
+        foreach (var owner in _withoutMajority)
+        {
+            stateOf = stateOf.With(owner, CandidateState.Declining);
+        }
+
+        var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);
+        if (!choice.IsFallback || !_cluster.HasOneOrder)
+        {
+            return choice;
+        }
+
+        var isMajorityBusy = _busyOwners > _cluster.Ring.Owners(slot).Length / 2;
+        return isMajorityBusy ? default : Leadership.Choose(_cluster, slot, _kind, _stateOf) with { IsFallback = true };
     }
 }

@@ -232,7 +232,9 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
 
     // The sender may fetch the job's other keys, or split it among the slots that have a majority. Later jobs must not overtake it.
     private bool MayComeAgain(Reply reply) =>
-        reply is Reply.Needs || (Authority.SpansSlots && reply is Reply.Error { Cause: ErrorCause.Unavailable });
+        reply is Reply.Needs
+        || JobRunner.IsTooLarge(reply)
+        || (Authority.SpansSlots && reply is Reply.Error { Cause: ErrorCause.Unavailable });
 
     // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
     private Deadline Admit(RoundStart round)

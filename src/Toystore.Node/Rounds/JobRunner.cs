@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -52,6 +53,10 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     private Reply NoQuorum => (authority.Refusal ?? opened.Transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
 
+    /// <summary>True for the reply of a job that was refused for its size. Parts of it may fit.</summary>
+    public static bool IsTooLarge(Reply reply) =>
+        reply is Reply.Error error && (error.Cause == ErrorCause.TooLarge || reply == JobCodec.TooLarge || reply == TooManyKeys);
+
     /// <summary>Checks a batch's receipt. Returns false if the batch has run or is void, or if the receipt cannot be read now.</summary>
     public async ValueTask<bool> TryAdmitAsync(JobRequest request, Receipt receipt)
     {
@@ -96,6 +101,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         var attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
         while (true)
         {
+            var canBeVoted = opened.Certainty == Certainty.Strict && authority.MayRunAtomic(request);
+            if (!canBeVoted && Fallbacks.MustBeVoted(request, job))
+            {
+                return OutcomeWithoutVote(job);
+            }
+
             // A stale read must not fail because this node lacks the key of another job.
             var certainty = needed == Certainty.Stale && opened.Certainty < Certainty.Sloppy ? opened.CertaintyOf(job) : opened.Certainty;
             if (certainty < needed || !authority.MayRun(request, job))
@@ -126,10 +137,10 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 continue;
             }
 
-            if (Keys.HasTurnedAtomic && (opened.Certainty < Certainty.Strict || !authority.MayRunAtomic(request)))
+            if (Keys.HasTurnedAtomic && !canBeVoted)
             {
                 Keys.UndoTo(before);
-                return authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
+                return !job.IsOrdered && authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
             }
 
             if (run.HasReplied)
@@ -138,6 +149,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 {
                     Keys.UndoTo(before);
                     return JobOutcome.Replied(NoQuorum);
+                }
+
+                if (job.IsOrdered && !canBeVoted)
+                {
+                    Parts.Coordination.Counters.CountFallback();
                 }
 
                 Report(job);
@@ -172,6 +188,18 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
             }
         }
+    }
+
+    private JobOutcome OutcomeWithoutVote(Job job)
+    {
+        var refusal = authority.Refusal ?? opened.Transient;
+        if (Fallbacks.IsOffered(job, refusal))
+        {
+            authority.DistrustOwnCopies(); // a saved read would commit the next round to a vote
+            return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(Redirect.ToFallback);
+        }
+
+        return refusal == Refusals.NoLeader && !job.NeedsBallot ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
     }
 
     private JobQueries NewQueries(JobRequest request, Job job, QueryState state)
@@ -229,7 +257,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         if (!authority.LetsSpanSlots(job) && KeysOutside(request.SlotOf(job), missing) is { Count: > 0 } foreign)
         {
             // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
-            var isForHub = authority.Cluster.HasBallots && job.MaySpanSlots && !job.Keys.IsEmpty;
+            var spansSlots = request.Batch.IsToFallback ? job.AlwaysSpansSlots : job.MaySpanSlots;
+            var isForHub = authority.Cluster.HasBallots && spansSlots && !job.Keys.IsEmpty;
             return isForHub ? JobOutcome.Redirected(Redirect.ToHub) : JobOutcome.Replied(new Reply.Needs(foreign));
         }
 
@@ -297,7 +326,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         {
             case SlotPurpose.Leader:
                 return Reply.Of([Reply.Of((long)authority.Cluster.Self.Value), Reply.Of(authority is Borrowed)]);
-            case SlotPurpose.Recovery:
+            case SlotPurpose.Recovery when hasQuorum:
                 authority.RequireVoteIn(request.Slot);
                 return Reply.Ok;
             case SlotPurpose.Receipt when hasQuorum && request.Receipt is { } receipt:

@@ -41,6 +41,13 @@ internal sealed partial class Round
                 return lacking is not null;
             }
 
+            // A proposal to owners that are known to be out of reach would only leave its outcome unknown, and prevent the fallback.
+            if (_cluster.HasOneOrder && parts.Leads.TooFew(_cluster, work.Slot) is { } noMajority)
+            {
+                work.Claim = noMajority;
+                return false;
+            }
+
             var need = work.TakeNeed();
             if (need == LeadNeed.None || work.Claim.Lead is not null || parts.Leads.IsAlone(_cluster, work.Slot))
             {

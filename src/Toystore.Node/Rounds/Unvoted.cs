@@ -7,8 +7,8 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The authority of work without a ballot. It runs reads, and writes that merge. It runs atomic operations only at a slot's sole owner, or
-/// in a cluster that has no ballots yet.
+/// The authority of work without a ballot: fallbacks, long polls, and everything at a slot's sole owner. Below level 7 it also runs all
+/// reads and writes that merge, and below level 6 atomic operations too.
 /// </summary>
 internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim) : Authority(parts, cluster, home, claim)
 {
@@ -17,6 +17,21 @@ internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot h
 
     /// <inheritdoc/>
     protected override bool CanVote => false;
+
+    /// <inheritdoc/>
+    /// <remarks>A job that has to fall back is sent on before its keys are read, since that read may wait for silent owners.</remarks>
+    public override Admission Admit(JobRequest request)
+    {
+        var admission = base.Admit(request);
+        var fallsBack =
+            Refusal is not null
+            && !IsAtomicWithoutVote
+            && request.Jobs is [var first, ..]
+            && Fallbacks.MustBeVoted(request, first)
+            && Fallbacks.IsOffered(first, Refusal)
+            && request.HasTimeToRun(Parts.Coordination, Parts.Coordination.Time.GetTimestamp());
+        return fallsBack && admission is Admission.Admitted ? new Admission.Redirected(Redirect.ToFallback) : admission;
+    }
 
     /// <inheritdoc/>
     public override bool TryAskForBallot()

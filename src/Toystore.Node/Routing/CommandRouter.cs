@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
-using Toystore.Commands.Scripts;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -11,19 +10,23 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
 
-/// <summary>
-/// Runs commands and transactions for this node's clients, wherever their keys are. The hub runs transactions, scripts and moves that use
-/// several slots. Any other command with keys in several slots runs where it writes, on copies of the others, or slot by slot.
-/// </summary>
+/// <summary>Runs commands and transactions for this node's clients, wherever their keys are.</summary>
 internal sealed partial class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs) : ICommandRunner
 {
-    private const int TriesMax = 8; // of a command that finds more keys whenever it runs
-
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
 
     /// <summary>True if jobs may use keys of several slots.</summary>
     public bool HasHub => parts.Cluster.Now.HasBallots;
+
+    /// <summary>The order that new jobs get.</summary>
+    public JobOrder Order =>
+        parts.Cluster.Now switch
+        {
+            { OrdersAllSlots: true } => JobOrder.All,
+            { HasOneOrder: true } => JobOrder.Slot,
+            _ => JobOrder.None,
+        };
 
     /// <summary>The level of the cluster.</summary>
     public int Level => parts.Cluster.Now.Topology.Level.Number;
@@ -66,8 +69,8 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
 
         try
         {
-            var reply = job.OnlySlot is { } slot ? await jobs.RunAsync(slot, job) : null;
-            reply = reply is null or Reply.Needs ? await RouteAsync(job, reply) : reply;
+            job.Order = Order;
+            var reply = await RouteAsync(job);
             var answer = request.End(Unmarked(reply));
             return marksStale ? reply : answer;
         }
@@ -91,8 +94,15 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         }
     }
 
-    /// <summary>Has the leader of a slot recover it (<see cref="Job.Recovery"/>).</summary>
-    public Task RecoverAsync(Slot slot) => jobs.RunAsync(slot, Job.Recovery()).AsTask();
+    /// <summary>Has the leader of a slot recover it (<see cref="Job.Recovery"/>). Returns true if it has.</summary>
+    public async Task<bool> RecoverAsync(Slot slot) => await jobs.RunAsync(slot, Job.Recovery()) == Reply.Ok;
+
+    /// <summary>Reads one key for a backup. This needs no ballot, so it works wherever a quorum can be read.</summary>
+    public ValueTask<Reply> ReadForBackupAsync(Words request)
+    {
+        var job = new Job([request.Kept()]) { RefusesStale = true };
+        return Problem(job) is { } problem ? new(problem) : RouteAsync(job);
+    }
 
     /// <summary>Has the leader of a slot run one of <see cref="Rounds.SnapshotJobs"/>.</summary>
     public Task<Reply> UseSnapshotAsync(Slot slot, Job job) => jobs.RunAsync(slot, job).AsTask();
@@ -113,9 +123,6 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             ? new SlotLeader(new NodeId((ulong)node), isHub == 1)
             : null;
     }
-
-    /// <summary>True if this node has a key in memory, and it holds a collection. A hint only: the copy may be stale.</summary>
-    public bool HoldsCollection(Key key) => parts.Replica.HasHead(key);
 
     /// <summary>
     /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
@@ -151,104 +158,6 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
 
         parts.Counters.CountStaleRead();
         return answer;
-    }
-
-    // Fetches the keys of other slots that a job names or turns out to need. `first`: the reply to its first try, if it has had one.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reply> RouteAsync(Job job, Reply? first = null)
-    {
-        var hasSlot = !job.Keys.IsEmpty;
-        var slot = hasSlot ? Slot.Of(job.Keys[0]) : default;
-        var foreign = job.KeysOutside(slot);
-        if (foreign is not null)
-        {
-            if (job.MaySpanSlots && HasHub)
-            {
-                return await jobs.RunAsync(slot: null, job);
-            }
-
-            if (job.IsScriptOrTransaction)
-            {
-                return Errors.CrossSlot;
-            }
-
-            var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
-            if (command.AcrossSlotsAsync is { } run)
-            {
-                return await run(new Admitted(this, refusesStale: !job.MayBeStale, job.MaySpanSlots ? null : job.IsAbandoned), request);
-            }
-
-            slot = command.FindTarget is { } target ? Slot.Of(request.Key(target(request))) : slot;
-            foreign = Unfetched(job, slot);
-        }
-
-        for (var tries = 0; tries < TriesMax; tries++)
-        {
-            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job)] };
-            var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
-            if (reply is not Reply.Needs(var needed))
-            {
-                return reply;
-            }
-
-            if (!job.IsScriptOrTransaction)
-            {
-                foreign = [.. needed];
-            }
-            else if (!hasSlot && !(HasHub && job.Commands.Any(MayListKeys)))
-            {
-                (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
-            }
-            else
-            {
-                return HasHub ? await jobs.RunAsync(slot: null, job) : Errors.CrossSlot;
-            }
-        }
-
-        return Errors.Of(ErrorCause.Busy, "The keys that the command reads kept changing; nothing was done.");
-    }
-
-    // A job that lists keys is likely to use many slots, and would list them again at each leader on its way to the hub.
-    private static bool MayListKeys(WordList request) =>
-        Job.CommandOf(request) is { ListsKeys: true } || (Job.CommandOf(request).IsScript && EvalCommands.MayList(request[1], request));
-
-    private static List<Key>? Unfetched(Job job, Slot slot) =>
-        job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));
-
-    private async ValueTask<List<(Key, Reply)>> FetchAsync(List<Key> keys, Job job)
-    {
-        var distinct = keys.Distinct().ToList();
-        var dumps = await new OrderedReads(distinct.Count, DumpAsync).WholeAsync([]);
-        return dumps is Reply.Array(var all) ? [.. distinct.Zip(all)] : throw new CommandException(dumps);
-
-        async ValueTask<Reply> DumpAsync(int index)
-        {
-            var dump = new Job([Words.Of(NodeCommands.Dump, distinct[index]).Kept()])
-            {
-                IsStrict = job.IsStrict,
-                RefusesStale = !job.MayBeStale,
-            };
-            return Unmarked(await jobs.RunAsync(Slot.Of(distinct[index]), dump));
-        }
-    }
-
-    // Runs the steps of a command that has been let in. Neither overload nor a client that leaves may stop a move halfway.
-    private sealed class Admitted(CommandRouter commands, bool refusesStale, Func<bool>? isAbandoned) : ICommandRunner
-    {
-        public async ValueTask<Reply> RunAsync(Words request)
-        {
-            try
-            {
-                var step = new Job([request.Kept()]) { RefusesStale = refusesStale, IsAbandoned = isAbandoned };
-                return isAbandoned is not null && await commands.TrySkipEmptyAsync(step)
-                    ? Reply.NullArray.Instance
-                    : commands.Unmarked(await commands.RouteAsync(step));
-            }
-            catch (CommandException wrong)
-            {
-                return wrong.Reply;
-            }
-        }
     }
 }
 

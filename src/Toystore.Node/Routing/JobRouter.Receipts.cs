@@ -14,8 +14,8 @@ internal sealed partial class JobRouter
     private ulong _sender; // random, since the clock of the next process may be behind; 0 before the first receipt
     private long _lastReceipt;
 
-    // The hub votes on every write. An owner may run one that merges without a vote, and then without a receipt.
-    private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.NeedsBallot || role != LeaderRole.Owner;
+    // The hub votes on every write. Below level 7, an owner may run one that merges without a vote, and then without a receipt.
+    private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.IsOrdered || job.NeedsBallot || role != LeaderRole.Owner;
 
     // True if no job's outcome stays unknown when the reply to its batch is lost.
     private static bool CanBeRepeated(JobBatch batch)

@@ -35,6 +35,9 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
 
+    /// <summary>The client.</summary>
+    public ClientState Client => client;
+
     /// <inheritdoc/>
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -43,6 +46,9 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
 
     /// <inheritdoc/>
     public int Level => findCommands(writes: false, out _)?.Level ?? ClusterLevel.Newest;
+
+    // True while the commands are the steps of a job, which holds the place among the client's requests.
+    private bool RunsSteps { get; init; }
 
     /// <summary>
     /// Chooses the path of a request, for Redis connections, HTTP and .NET callers alike. <paramref name="followsJobs"/>: true if the
@@ -82,11 +88,13 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
     public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
     {
-        job.Client = client;
-        var running = findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
-        return job is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false }
-            ? SplitIfRefusedAsync(job, running)
-            : running;
+        job.Client = RunsSteps ? null : client;
+        if (job is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false })
+        {
+            job.RunAsPipeline = PipelineOf(job);
+        }
+
+        return findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
     }
 
     /// <inheritdoc/>
@@ -220,22 +228,40 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             return followsJobs;
         }
 
-        // DEL of a collection would end at the leader anyway, once its owners have said what it is.
-        return command.KeyFirst == 1
-            && (command.KeyLast == 1 || request.Count == 2)
-            && request.TryKey(1, out var key)
-            && findCommands(writes: true, out _) is { } commands
-            && (followsJobs || !command.IsPlain(request) ? commands.WritesAlike(key) : commands.HoldsCollection(key));
-    }
-
-    // A transaction of nothing but reads and writes that merge goes on in a partition, as a pipeline of its commands.
-    private async ValueTask<Reply> SplitIfRefusedAsync(Job job, ValueTask<Reply> running)
-    {
-        if (await running is var whole && !Errors.IsUnavailable(whole))
+        var isOfOneKey = command.KeyLast == 1;
+        if ((isOfOneKey && !followsJobs && command.IsPlain(request)) || findCommands(writes: true, out _) is not { } commands)
         {
-            return whole;
+            return false;
         }
 
+        // Below level 7, DEL and MSET are plain writes.
+        if (!isOfOneKey && commands.Order == JobOrder.None && !(followsJobs && request.Count == 2))
+        {
+            return false;
+        }
+
+        var hasKey = false;
+        foreach (var word in command.KeysOf(request))
+        {
+            if (request.TryKeyInPlace(word, out var key))
+            {
+                hasKey = true;
+                if (!commands.WritesAlike(key))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return hasKey;
+    }
+
+    private Func<ValueTask<Reply>> PipelineOf(Job job) =>
+        () => new SessionKeys(client, store, findCommands, valueBytesMax, time) { RunsSteps = true }.RunAsPipelineAsync(job);
+
+    // A transaction of nothing but reads and writes that merge goes on in a partition, as a pipeline of its commands.
+    private async ValueTask<Reply> RunAsPipelineAsync(Job job)
+    {
         var replies = new Reply[job.Commands.Count];
         foreach (var (index, request) in job.Commands.Index())
         {
@@ -245,7 +271,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
         }
 
         // Nothing was done if every command was refused.
-        return Array.TrueForAll(replies, Errors.IsUnavailable) ? whole : new Reply.Array(replies);
+        return Array.TrueForAll(replies, Errors.IsUnavailable) ? replies[0] : new Reply.Array(replies);
     }
 
     // Runs a job for a request that has been counted by its first read or write.

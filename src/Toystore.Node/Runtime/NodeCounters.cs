@@ -10,6 +10,7 @@ internal sealed class NodeCounters
     private long _corruptRecords;
     private long _hedges;
     private long _staleReads;
+    private long _fallbacks;
     private long _standIns;
     private long _deliveredHints;
     private long _droppedHints;
@@ -33,6 +34,8 @@ internal sealed class NodeCounters
     public long Hedges => Interlocked.Read(ref _hedges);
 
     public long StaleReads => Interlocked.Read(ref _staleReads);
+
+    public long Fallbacks => Interlocked.Read(ref _fallbacks);
 
     public long StandIns => Interlocked.Read(ref _standIns);
 
@@ -85,6 +88,8 @@ internal sealed class NodeCounters
     public void CountHedge() => Interlocked.Increment(ref _hedges);
 
     public void CountStaleRead() => Interlocked.Increment(ref _staleReads);
+
+    public void CountFallback() => Interlocked.Increment(ref _fallbacks);
 
     public void CountStandIn() => Interlocked.Increment(ref _standIns);
 

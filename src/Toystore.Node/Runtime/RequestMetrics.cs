@@ -43,6 +43,12 @@ internal sealed class RequestMetrics
             "Hedged reads: one more owner was asked because another was slow."
         );
         meter.CreateObservableCounter(
+            "toystore.request.fallbacks",
+            () => counters.Fallbacks,
+            "{command}",
+            "Commands that this node ran without a vote, because a majority of their owners was out of reach."
+        );
+        meter.CreateObservableCounter(
             "toystore.request.stale",
             () => counters.StaleReads,
             "{read}",

@@ -48,10 +48,12 @@ internal sealed partial class Leads
     private async Task<Dictionary<Slot, Claim>> BorrowAndRecoverAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
         var claims = await GetLoansAsync(cluster, slots.ToDictionary(static slot => slot, static _ => default(SlotBallot)), deadline);
+        var lacksMajority = false;
         for (var rounds = 0; rounds < LoanRoundsMax && NeededToRecover(cluster, slots) is { Count: > 0 } others; rounds++)
         {
             var loans = await GetLoansAsync(cluster, others, deadline);
             slots.ForEach(slot => claims[slot] = loans.GetValueOrDefault(slot, claims[slot]));
+            lacksMajority = loans.Values.Any(static loan => loan.Refusal is { IsTransient: false });
             if (loans.Values.All(static loan => loan.Lead is null))
             {
                 break;
@@ -59,6 +61,13 @@ internal sealed partial class Leads
         }
 
         await RecoverAsync(cluster, claims, deadline);
+
+        // A transaction's other slots may only be changing their leaders. That is worth another try, and no reason for a fallback.
+        foreach (var slot in slots.Where(slot => cluster.HasOneOrder && !lacksMajority && claims[slot].Refusal == Refusals.Interrupted))
+        {
+            claims[slot] = Refusals.NoLeader;
+        }
+
         return claims;
     }
 

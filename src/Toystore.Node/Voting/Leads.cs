@@ -54,6 +54,9 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             && !parts.Known.Missing.All.Contains(lead.Slot);
     }
 
+    /// <inheritdoc cref="VotingParts.TooFew"/>
+    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot) => parts.TooFew(cluster, slot);
+
     /// <summary>Notes that a job of a slot has turned out to need a ballot.</summary>
     public void NoteWanted(Slot slot) => _wanted[slot] = true;
 

@@ -124,6 +124,9 @@ internal enum LeaderRole : byte
 
     /// <summary>As the hub, which borrows whatever slots the operations use.</summary>
     Borrower,
+
+    /// <summary>Only in <see cref="Redirect.ToFallback"/>. The fallback itself is asked as an owner.</summary>
+    Fallback,
 }
 
 /// <summary>The node to ask in the place of one that does not lead a slot.</summary>
@@ -137,4 +140,7 @@ internal sealed record Redirect(LeaderRole Role, NodeId Leader = default, NodeId
 
     /// <summary>The redirect of a leader that has found the vote of a proposal for several slots.</summary>
     public static readonly Redirect ToHub = new(LeaderRole.Borrower);
+
+    /// <summary>The redirect of a node that reaches no majority, for a job that can do without one. From level 7 on.</summary>
+    public static readonly Redirect ToFallback = new(LeaderRole.Fallback);
 }

@@ -231,6 +231,6 @@ internal abstract partial record PeerReply
         }
 
         internal static PeerReply Parse(ref ByteReader from) =>
-            new Redirected(new Redirect((LeaderRole)from.U8((int)LeaderRole.Borrower), new NodeId(from.U64()), new NodeId(from.U64())));
+            new Redirected(new Redirect((LeaderRole)from.U8((int)LeaderRole.Fallback), new NodeId(from.U64()), new NodeId(from.U64())));
     }
 }

@@ -19,13 +19,15 @@ internal static class Asking
     public static async Task<string> ExecAsync(this TestCluster cluster, int node, params string[] requests) =>
         Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([.. requests.Select(WordsOf)]) { IsTransaction = true }));
 
-    /// <summary>Returns the number of records on a node's disk, tombstones included.</summary>
+    /// <summary>Returns the number of records on a node's disk, with tombstones and without receipts.</summary>
     public static async Task<int> RecordsAsync(this TestCluster cluster, int node) =>
-        (await cluster.Nodes[node].Store.Kept.NamesAsync(default, default, int.MaxValue, CancellationToken.None))!.Count;
+        (await cluster.Nodes[node].Store.Kept.NamesAsync(default, default, int.MaxValue, CancellationToken.None))!.Count(static name =>
+            !Receipt.IsKey(Key.From(name.Span.ToArray()))
+        );
 
     /// <summary>Returns the records of elements in a batch.</summary>
     public static int Elements(this StoreBatch batch) =>
-        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span));
+        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span) && !Receipt.IsKey(change.Key.Key));
 
     /// <summary>Returns the keys whose digests a message asks for.</summary>
     public static IEnumerable<Key> Digests(this PeerRequest request) =>
@@ -47,6 +49,7 @@ internal static class Asking
             Reply.Set(var items) => $"[{string.Join(' ', items.Select(Text).Order(StringComparer.Ordinal))}]",
             Reply.Map(var items) =>
                 $"[{string.Join(' ', items.Chunk(2).Select(pair => $"{Text(pair[0])}={Text(pair[1])}").Order(StringComparer.Ordinal))}]",
+            Reply.Either(var inResp2, _) => Text(inResp2),
             Reply.Null or Reply.NullArray => "nil",
             _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, null),
         };

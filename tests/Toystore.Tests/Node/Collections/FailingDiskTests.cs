@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
@@ -56,16 +57,14 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void A_write_of_several_elements_is_not_stored_in_part_by_disks_that_have_space_for_one() =>
-        Run(
-            async (cluster, owners) =>
-            {
-                await cluster.AskAsync(owners[0], "sadd {t} a");
-                await cluster.PassAsync(10);
-                cluster.Nodes.ForEach(static node => node.Store.Rule = RefuseAdded);
-                Assert.Equal("OOM", await cluster.AskAsync(owners[0], "sadd {t} b c"));
-                Assert.Equal((2, 2, 2), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
-            }
-        );
+        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
+        {
+            await cluster.AskAsync(owners[0], "sadd {t} a");
+            await cluster.PassAsync(10);
+            cluster.Nodes.ForEach(static node => node.Store.Rule = RefuseAdded);
+            Assert.Equal("OOM", await cluster.AskAsync(owners[0], "sadd {t} b c"));
+            Assert.Equal((2, 2, 2), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+        });
 
     [Fact]
     public void A_leader_whose_head_the_others_have_no_space_for_does_not_answer_from_its_stale_elements() =>

@@ -11,45 +11,38 @@ public sealed class OpeningTests
     private const int Count = 20;
 
     [Fact]
-    public void Rounds_that_begin_together_ask_one_other_owner_in_one_message() =>
-        Run(
-            async (cluster, keys) =>
-            {
-                Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
-                var asked = Assert.Single(cluster.Fabric.Sent, sent => sent.Request.Digests().Any()).Request;
-                Assert.Equal(keys, asked.Digests());
-            }
-        );
+    public void Rounds_that_begin_together_ask_one_other_owner_in_one_message() => RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+        {
+            Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
+            var asked = Assert.Single(cluster.Fabric.Sent, sent => sent.Request.Digests().Any()).Request;
+            Assert.Equal(keys, asked.Digests());
+        });
 
     [Fact]
     public void A_key_that_the_other_owners_have_changed_is_read_again_and_no_other_one() =>
-        Run(
-            async (cluster, keys) =>
-            {
-                cluster.Link(1, 0).Rule = cluster.Link(2, 0).Rule = static _ => Passage.Refuse; // no hints either
-                Assert.Equal("1", await cluster.AskAsync(1, $"sadd {keys[3]} b"));
-                cluster.Fabric.Sent.Clear();
-                Assert.Equal(keys.Select(key => key == keys[3] ? "2" : "1"), await CountsAsync(cluster, keys));
-                var asked = cluster.Fabric.Sent.SelectMany(sent => sent.Request.Digests());
-                Assert.Equal([keys[3]], keys.Where(key => asked.Count(each => each == key) > 1));
-            }
-        );
+        RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+        {
+            cluster.Link(1, 0).Rule = cluster.Link(2, 0).Rule = static _ => Passage.Refuse; // no hints either
+            Assert.Equal("1", await cluster.AskAsync(1, $"sadd {keys[3]} b"));
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal(keys.Select(key => key == keys[3] ? "2" : "1"), await CountsAsync(cluster, keys));
+            var asked = cluster.Fabric.Sent.SelectMany(sent => sent.Request.Digests());
+            Assert.Equal([keys[3]], keys.Where(key => asked.Count(each => each == key) > 1));
+        });
 
     [Theory]
     [InlineData(Passage.LoseRequest)]
     [InlineData(Passage.Overload)]
     [InlineData(Passage.BreakAfter)]
     public void Keys_are_read_one_by_one_if_their_message_gets_no_answer(Passage passage) =>
-        Run(
-            async (cluster, keys) =>
-            {
-                cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = request => request is PeerRequest.Many ? passage : Passage.Deliver;
-                var began = cluster.Time.GetTimestamp();
-                Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
-                Assert.Equal(Count, cluster.Fabric.Sent.Count(sent => sent.Request is PeerRequest.ReadDigest));
-                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 100);
-            }
-        );
+        RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+        {
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = request => request is PeerRequest.Many ? passage : Passage.Deliver;
+            var began = cluster.Time.GetTimestamp();
+            Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
+            Assert.Equal(Count, cluster.Fabric.Sent.Count(sent => sent.Request is PeerRequest.ReadDigest));
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 100);
+        });
 
     // A record that is lost has the digest of one that was never written.
     [Theory]
@@ -141,8 +134,10 @@ public sealed class OpeningTests
         Task.WhenAll(Array.ConvertAll(keys, key => cluster.AskAsync(0, $"scard {key}")));
 
     // The keys hold sets of one member, and node 0 is their first owner.
-    private static void Run(Func<TestCluster, Key[], Task> scenario) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+    private static void Run(Func<TestCluster, Key[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
+
+    private static void RunAt(int level, Func<TestCluster, Key[], Task> scenario) =>
+        TestCluster.Run(new ClusterShape { Level = level }, async cluster =>
         {
             var keys = Enumerable
                 .Range(0, Count)

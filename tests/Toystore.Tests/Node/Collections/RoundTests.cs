@@ -12,20 +12,18 @@ public sealed class RoundTests
 {
     [Fact]
     public void An_add_writes_its_element_and_the_head_whatever_the_size_of_the_set() =>
-        Run(
-            async (cluster, owners) =>
-            {
-                Assert.Equal("3000", await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}"));
-                await cluster.PassAsync(10);
-                cluster.Fabric.Sent.Clear();
-                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} new"));
-                Assert.Equal(
-                    [2, 2],
-                    cluster.Fabric.Sent.Select(sent => sent.Request).OfType<PeerRequest.StoreTogether>().Select(store => store.Each.Length)
-                );
-                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
-            }
-        );
+        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
+        {
+            Assert.Equal("3000", await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}"));
+            await cluster.PassAsync(10);
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} new"));
+            Assert.Equal(
+                [2, 2],
+                cluster.Fabric.Sent.Select(sent => sent.Request).OfType<PeerRequest.StoreTogether>().Select(store => store.Each.Length)
+            );
+            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
+        });
 
     [Fact]
     public void Commands_that_come_while_a_round_runs_are_one_batch_in_their_order() =>
@@ -68,19 +66,17 @@ public sealed class RoundTests
 
     [Fact]
     public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good() =>
-        Run(
-            async (cluster, owners) =>
-            {
-                var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
-                await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
-                await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
-                Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
-                Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
-                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
-                Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
-                Assert.False(removed.Has(ValueKind.Element));
-            }
-        );
+        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
+        {
+            var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
+            await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
+            await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
+            Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
+            Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+            Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
+            Assert.False(removed.Has(ValueKind.Element));
+        });
 
     [Theory]
     [InlineData(3, "{t}0")]

@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -134,18 +133,11 @@ public sealed class ListingJobTests
         TestCluster.Run(Shape, async cluster =>
         {
             await cluster.PutAsync(0, "a", "secret");
-            var (engine, jobs) = (cluster.Nodes[0].Engine, 0);
-            var keys = new SessionKeys(new ClientState(), engine.Store, RefuseFirstJob, int.MaxValue, cluster.Time);
             string[] requests = ["eval_ro return(redis.call('get',KEYS[1])) 1 a", "keys *", "get b"];
             var transaction = new Job([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true, User = user };
 
-            Assert.Equal(replies, Asking.Text(await keys.RunAsync(transaction)));
-
-            CommandRouter? RefuseFirstJob(bool writes, out Reply? problem)
-            {
-                problem = jobs++ == 0 ? Errors.Of(ErrorCause.Unavailable, "No hub.") : null;
-                return problem is null ? engine.Commands : null;
-            }
+            await cluster.SessionAt(0).RunAsync(transaction);
+            Assert.Equal(replies, Asking.Text(await transaction.RunAsPipeline!()));
         });
 
     [Fact]

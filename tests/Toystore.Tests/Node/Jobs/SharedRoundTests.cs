@@ -54,18 +54,15 @@ public sealed class SharedRoundTests
         });
 
     [Fact]
-    public void A_slot_whose_records_no_disk_takes_fails_alone() =>
-        Run(
-            async (cluster, keys) =>
-            {
-                cluster.Nodes.ForEach(node =>
-                    node.Store.Rule = batch =>
-                        batch.Changes.ToArray().Any(change => change.Key.Key == keys[3]) ? StoreWrite.Full : StoreWrite.Done
-                );
-                var replies = await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} a")));
-                Assert.Equal(keys.Select(key => key == keys[3] ? "OOM" : "1"), replies);
-            }
-        );
+    public void A_slot_whose_records_no_disk_takes_fails_alone() => RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+        {
+            cluster.Nodes.ForEach(node =>
+                node.Store.Rule = batch =>
+                    batch.Changes.ToArray().Any(change => change.Key.Key == keys[3]) ? StoreWrite.Full : StoreWrite.Done
+            );
+            var replies = await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} a")));
+            Assert.Equal(keys.Select(key => key == keys[3] ? "OOM" : "1"), replies);
+        });
 
     [Fact]
     public void A_write_that_waits_for_all_owners_holds_up_no_other_slot() =>

@@ -46,15 +46,14 @@ public sealed class FullDiskTests
         });
 
     [Theory]
-    [InlineData(-1, "OOM")]
-    [InlineData(0, "UNKNOWN")]
-    [InlineData(2, "UNKNOWN")]
-    public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy, string ofPush) =>
-        TestCluster.RunBothWays(WithCollections, async cluster =>
+    [InlineData(-1)]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy) => TestCluster.RunBothWays(WithCollections, async cluster =>
         {
             await AskAsync(cluster, "rpush {t} a b c d");
             FillDisks(cluster, but: roomy < 0 ? -1 : cluster.OwnersOf("{t}")[roomy]);
-            Assert.Equal(ofPush, await AskAsync(cluster, "rpush {t} e"));
+            Assert.Equal("OOM", await AskAsync(cluster, "rpush {t} e"));
             var asked = ((string[])["lpop {t}", "rpush {t} f", "lpop {t}", "rpush {t} g", "lpop {t}"]).Select(request =>
                 cluster.AskAsync(0, request)
             );
@@ -62,7 +61,7 @@ public sealed class FullDiskTests
             // A push that is voted on together with a pop is refused for certain.
             var replies = await Task.WhenAll(asked);
             Assert.Equal(["a", "b", "c"], [replies[0], replies[2], replies[4]]);
-            Assert.All([replies[1], replies[3]], reply => Assert.Contains(reply, (string[])[ofPush, "OOM"]));
+            Assert.All([replies[1], replies[3]], static reply => Assert.Equal("OOM", reply));
         });
 
     [Theory]

@@ -43,7 +43,7 @@ public sealed class LeaderWatchTests
                     await cluster.PutAsync(0, cluster.KeyOf(0, 3, 4), "v");
                 }
 
-                Assert.Equal("2", await cluster.AskAsync(4, $"incr {key}"));
+                Assert.Equal(["2", "3"], [await increment, await cluster.AskAsync(4, $"incr {key}")]);
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 1.5, 2);
             }
         );
@@ -62,8 +62,8 @@ public sealed class LeaderWatchTests
                 await AskAsync();
                 cluster.Isolate(0, Passage.LoseRequest);
                 var began = cluster.Time.GetTimestamp();
-                Assert.Equal(isHub ? "[3 2]" : "UNKNOWN", await AskAsync());
-                Assert.Equal(isHub ? "[4 3]" : "3", await AskAsync());
+                Assert.Equal(isHub ? "[3 2]" : "3", await AskAsync());
+                Assert.Equal(isHub ? "[4 3]" : "4", await AskAsync());
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 1, 1.8);
             }
         );

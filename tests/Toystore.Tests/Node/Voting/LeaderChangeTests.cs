@@ -152,10 +152,7 @@ public sealed class LeaderChangeTests
                 await cluster.AskAsync(owners[2], "incr {t}");
                 cluster.Isolate(owners[0], Passage.LoseRequest);
                 var began = cluster.Time.GetTimestamp();
-                Assert.Equal(
-                    ["UNKNOWN", "2"],
-                    [await cluster.AskAsync(owners[2], "incr {t}"), await cluster.AskAsync(owners[2], "incr {t}")]
-                );
+                Assert.Equal(["2", "3"], [await cluster.AskAsync(owners[2], "incr {t}"), await cluster.AskAsync(owners[2], "incr {t}")]);
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0.5, 2);
             }
         );
@@ -211,10 +208,10 @@ public sealed class LeaderChangeTests
         );
 
     [Fact]
-    public void Writes_that_merge_and_a_sole_owner_need_no_vote()
+    public void A_sole_owner_needs_no_vote_and_below_level_7_nor_does_a_write_that_merges()
     {
         TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest }, cluster => AssertNoVoteAsync(cluster, "incr {t}"));
-        Run(static (cluster, _) => AssertNoVoteAsync(cluster, "hset {t} a 1"));
+        RunAt(ClusterLevel.OfBallots, static (cluster, _) => AssertNoVoteAsync(cluster, "hset {t} a 1"));
 
         static async Task AssertNoVoteAsync(TestCluster cluster, string request)
         {

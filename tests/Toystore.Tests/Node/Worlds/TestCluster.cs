@@ -22,6 +22,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>The level that the cluster is founded at.</summary>
     public int Level { get; init; } = ClusterLevel.First;
 
+    /// <summary>The settings that the cluster is founded with; null for the defaults.</summary>
+    public ClusterSettings? Settings { get; init; }
+
     public Action<ToystoreOptions>? Set { get; init; }
 
     /// <summary>Where the first node publishes what it measures.</summary>
@@ -109,11 +112,12 @@ internal sealed class TestCluster
 
         shape.Set?.Invoke(_options);
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
-        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {policies}", _ =>
+        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {shape.Settings} {policies}", _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
-            return setup!.Topology.FoundedAt(shape.Level);
+            var founded = setup!.Topology.FoundedAt(shape.Level);
+            return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
         for (var i = 0; i < shape.Members; i++)
         {

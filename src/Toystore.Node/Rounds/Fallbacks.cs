@@ -1,0 +1,28 @@
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The leader's half of the fallback (docs/protocols/fallback.md). A leader never decides to run an ordered job without a vote: another
+/// owner may reach a majority, and the sender relies on the batch's receipt. It only reports that it has no majority, and the sender's
+/// <see cref="LeaderSearch"/> decides.
+/// </summary>
+internal static class Fallbacks
+{
+    /// <summary>True if a job may run only under a ballot, on keys that a strict quorum has read.</summary>
+    public static bool MustBeVoted(JobRequest request, Job job) => job.IsOrdered && !request.Batch.IsToFallback;
+
+    /// <summary>
+    /// True if a job that cannot be voted on gets <see cref="Redirect.ToFallback"/>. <paramref name="refusal"/>: the reason; null if too
+    /// few owners have answered a read.
+    /// </summary>
+    public static bool IsOffered(Job job, WriteOutcome.NotDone? refusal) =>
+        job is { IsOrdered: true, IsAtomic: false } && refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
+
+    /// <summary>Returns the redirect of a job whose only slot the hub has failed to borrow.</summary>
+    /// <remarks>The owners would send a slot with an interrupted transaction back to the hub.</remarks>
+    public static Redirect RedirectOfHub(Job job, WriteOutcome.NotDone? refusal) =>
+        refusal == Refusals.Interrupted && IsOffered(job, refusal) ? Redirect.ToFallback : Redirect.ToOwners;
+}

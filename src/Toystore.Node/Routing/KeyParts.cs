@@ -1,0 +1,81 @@
+using Toystore.Commands;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+
+namespace Toystore.Node.Routing;
+
+/// <summary>
+/// Splits a command that treats each key by itself, such as <c>DEL</c>, <c>MSET</c> or <c>MGET</c>, and joins the replies of its parts. A
+/// request for several slots gets a part for each. One for a single slot is halved, and its halves may be halved again.
+/// </summary>
+internal static class KeyParts
+{
+    /// <summary>The number of keys up to which a request is one job. With its receipt it fits into one proposal.</summary>
+    public const int KeysMax = 5000;
+
+    private const int BytesMax = 32 << 20;
+    private const int WritesAtOnce = 512;
+
+    /// <summary>True if a job can run in parts.</summary>
+    public static bool CanSplit(Job job) =>
+        job is { IsOrdered: true, IsTransaction: false, Keys.Length: > 1 } && Job.CommandOf(job.Commands[0]).TreatsKeysApart;
+
+    /// <summary>True if a job is too long to be tried whole.</summary>
+    public static bool MustSplit(Job job) => (job.Keys.Length > KeysMax || job.Bytes > BytesMax) && CanSplit(job);
+
+    /// <summary>Runs a job that <see cref="CanSplit"/>.</summary>
+    public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner)
+    {
+        var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+        var (count, surplus) = Math.DivRem(request.Count - 1, command.KeyStep);
+        var hasValues = command.KeyStep > 1;
+        if (surplus > 0 || (hasValues && job.Keys.Length < count))
+        {
+            return surplus > 0 ? Errors.Arity(command.Name) : Errors.BadKey;
+        }
+
+        // Each part lists the positions of its keys in the request.
+        var positions = Enumerable.Range(0, count);
+        List<int[]> parts = job.OnlySlot is null
+            ? [.. positions.GroupBy(SlotAt).Select(static part => part.ToArray())]
+            : [.. positions.Chunk((count + 1) / 2)];
+        if (!job.IsWrite)
+        {
+            var read = await new OrderedReads(parts.Count, index => RunPartAsync(parts[index])).WholeAsync([]);
+            return read is Reply.Array(var all) ? Join(parts, all) : read;
+        }
+
+        // Both halves may set the same key, so they run in their order.
+        var replies = new List<Reply>();
+        foreach (var wave in parts.Chunk(job.OnlySlot is null ? WritesAtOnce : 1))
+        {
+            replies.AddRange(await Task.WhenAll(wave.Select(part => RunPartAsync(part).AsTask())));
+        }
+
+        return Errors.OfSeveral(replies) ?? Join(parts, replies);
+
+        // A word that is no valid key names nothing, in whichever part.
+        Slot SlotAt(int position) => Slot.Of(request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : job.Keys[0]);
+
+        ValueTask<Reply> RunPartAsync(int[] part)
+        {
+            var words = part.SelectMany(position => Enumerable.Range(1 + (position * command.KeyStep), command.KeyStep));
+            return runner.RunAsync(new WordList([request[0], .. words.Select(word => request[word])]) { Database = request.Database });
+        }
+    }
+
+    private static Reply Join(List<int[]> parts, IReadOnlyList<Reply> replies)
+    {
+        switch (replies[0])
+        {
+            case Reply.Integer:
+                return Reply.Of(replies.Sum(static reply => ((Reply.Integer)reply).Value));
+            case Reply.Array:
+                var values = replies.SelectMany(static reply => ((Reply.Array)reply).Items).ToArray();
+                Array.Sort(parts.SelectMany(static part => part).ToArray(), values);
+                return new Reply.Array(values);
+            default:
+                return replies[0];
+        }
+    }
+}

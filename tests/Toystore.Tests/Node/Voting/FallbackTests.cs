@@ -1,0 +1,164 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>
+/// Jobs merge only without a majority (docs/protocols/fallback.md, rule 3). Nodes 1, 2 and 3 own the first key, and 4, 0 and 1 the second.
+/// </summary>
+public sealed class FallbackTests
+{
+    [Theory]
+    [InlineData(1)] // with the leader
+    [InlineData(3)] // with another owner
+    [InlineData(4)] // without an owner
+    public void The_smaller_side_writes_at_once_and_counts_its_fallbacks(int neighbour) =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                await cluster.CallAsync(0, $"sadd {key} a");
+                await cluster.CallAsync(0, $"set {{{key}}}gone v");
+                await cluster.PassAsync(10);
+                Assert.Equal(0, FallbacksOf(cluster));
+                cluster.Part(0, neighbour);
+                var began = cluster.Time.GetTimestamp();
+                string[] requests =
+                [
+                    $"sadd {key} b",
+                    $"hset {{{key}}}h f v",
+                    $"del {{{key}}}gone",
+                    $"mset {{{key}}}x 1 {{{key}}}y 2",
+                    $"incr {{{key}}}n",
+                ];
+                Assert.Equal(["1", "1", "1", "OK", "CLUSTERDOWN"], await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 50);
+                Assert.Equal(4, FallbacksOf(cluster));
+
+                Assert.Equal("1", await cluster.CallAsync(2, $"sadd {key} c"));
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal("[[a b c] [nil 1]]", await cluster.ExecAsync(2, $"smembers {key}", $"mget {{{key}}}gone {{{key}}}x"));
+            }
+        );
+
+    [Fact]
+    public void Commands_across_slots_run_in_steps_if_one_slot_has_no_majority() =>
+        Run(
+            async (cluster, key, other) =>
+            {
+                await cluster.CallAsync(0, $"mset {key} 0 {other} 0");
+                await cluster.PassAsync(1000);
+                cluster.Part(1, 4);
+                Assert.Equal("OK", await cluster.CallAsync(4, $"mset {key} 1 {other} 2"));
+                Assert.Equal("1", await cluster.CallAsync(4, $"copy {other} {key} replace"));
+                Assert.Equal("[2 2]", await cluster.CallAsync(4, $"mget {key} {other}"));
+                Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(4, $"rename {key} {other}"));
+                Assert.Equal("2", await cluster.CallAsync(4, $"del {key} {other}"));
+                Assert.Equal("1", await cluster.CallAsync(4, $"rpush {other} a"));
+                Assert.Equal($"[{other} [a]]", await cluster.CallAsync(4, $"lmpop 2 {other} {key} left"));
+            }
+        );
+
+    [Fact]
+    public void A_leader_that_is_cut_off_from_the_other_owners_causes_no_fallback() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                await cluster.CallAsync(4, $"sadd {key} a");
+                await cluster.PassAsync(1000);
+                cluster.Cut(1, 2);
+                cluster.Cut(1, 3);
+                Assert.Equal(("1", 0L), (await cluster.CallAsync(4, $"srem {key} a"), FallbacksOf(cluster)));
+            }
+        );
+
+    [Fact]
+    public void A_hub_that_is_cut_off_from_some_owners_splits_no_command() =>
+        Run(
+            async (cluster, key, other) =>
+            {
+                cluster.Cut(0, 2);
+                cluster.Cut(0, 3);
+                var reply = await cluster.CallAsync(4, $"mset {key} 1 {other} 1");
+                Assert.Equal(("CLUSTERDOWN", "[nil nil]"), (reply, await cluster.CallAsync(4, $"mget {key} {other}")));
+            }
+        );
+
+    [Fact]
+    public void Owners_that_are_busy_cause_no_fallback() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                cluster.Link(4, 1).Rule = cluster.Link(4, 2).Rule = cluster.Link(4, 3).Rule = static _ => Passage.Overload;
+                Assert.Equal(("TRYAGAIN", 0L), (await cluster.CallAsync(4, $"sadd {key} a"), FallbacksOf(cluster)));
+            }
+        );
+
+    [Fact]
+    public void A_slot_falls_back_while_its_interrupted_transaction_cannot_be_recovered() =>
+        Run(
+            async (cluster, key, other) =>
+            {
+                await cluster.CallAsync(0, $"mset {key} 0 {other} 0");
+                cluster.Lose(0, VoteKind.Store, 1, 2, 3, 4);
+                var interrupted = cluster.CallAsync(0, $"mset {key} 1 {other} 1");
+                await cluster.PassAsync(50);
+                cluster.Part(0, 4);
+                await interrupted;
+                Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(3, $"incr {{{key}}}n"));
+                Assert.Equal(("1", 1L), (await cluster.CallAsync(3, $"sadd {{{key}}}s a"), FallbacksOf(cluster)));
+                Assert.Equal(["OK", "2"], [await cluster.CallAsync(3, $"set {key} 2"), await cluster.CallAsync(3, $"get {key}")]);
+            }
+        );
+
+    [Fact]
+    public void A_fallback_whose_reply_is_lost_is_not_run_again() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                cluster.Part(0, 1);
+                cluster.Link(0, 1).Rule = static request =>
+                    request is PeerRequest.RunJobs jobs && Toystore.Node.Jobs.JobCodec.DecodeJobs(jobs.Jobs)!.IsToFallback
+                        ? Passage.BreakAfter
+                        : Passage.Deliver;
+                Assert.Equal("UNKNOWN", await cluster.CallAsync(0, $"rpush {key} a"));
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal("[a]", await cluster.CallAsync(0, $"lrange {key} 0 -1"));
+            }
+        );
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void A_cluster_that_refuses_has_no_fallbacks_and_no_stale_reads(int neighbour) =>
+        RunWith(WithoutMajority.Refuse, async (cluster, key, other) =>
+        {
+            await cluster.CallAsync(0, $"sadd {key} a");
+            await cluster.PassAsync(10);
+            cluster.Part(0, neighbour);
+            string[] requests = [$"sadd {key} b", $"smembers {key}", $"del {key}", $"mset {key} 1 {other} 1"];
+            Assert.All(await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)), static reply =>
+                Assert.Equal("CLUSTERDOWN", reply)
+            );
+            Assert.IsType<ElementWriteOutcome.NotDone>(await cluster[0].RemoveElementsAsync(key, ["a"u8.ToArray()]));
+            Assert.Equal(("nil", 0L), (await cluster.CallAsync(0, $"get {other}"), FallbacksOf(cluster)));
+        });
+
+    private static long FallbacksOf(TestCluster cluster) => cluster.Nodes.Sum(static node => node.Engine.Counters.Fallbacks);
+
+    private static void Run(Func<TestCluster, Key, Key, Task> scenario) => RunWith(WithoutMajority.Merge, scenario);
+
+    private static void RunWith(WithoutMajority setting, Func<TestCluster, Key, Key, Task> scenario) =>
+        TestCluster.Run(
+            VotingWorld.Five with
+            {
+                Settings = new ClusterSettings(CommandOrder.All, setting),
+                Set = static options => options.StaleReads = true,
+            },
+            cluster => scenario(cluster, cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 0, 1))
+        );
+}

@@ -1,0 +1,112 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Routing;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>A command of several keys is one job (docs/protocols/fallback.md, rule 2). Node 0 is the hub.</summary>
+public sealed class SeveralKeysTests
+{
+    private static readonly (string Request, string Reply)[] Story =
+    [
+        ("mset a 1 b 2 {a}c 3 a 4", "OK"),
+        ("copy a d", "1"),
+        ("copy b d", "0"),
+        ("copy b d replace", "1"),
+        ("del a b a none", "2"),
+        ("unlink {a}c d", "2"),
+        ("sadd {s}1 1 2", "2"),
+        ("sadd {s}2 2 3", "2"),
+        ("sunionstore u {s}1 {s}2", "3"),
+        ("sinter u {s}1 {s}2", "[2]"),
+        ("zunionstore z 2 u {s}1", "3"),
+        ("zrangestore y z 0 1", "2"),
+        ("sort u store {l}2", "3"),
+        ("lmpop 3 none {l}1 {l}2 left", "[{l}2 [1]]"),
+        ("blpop none {l}1 {l}2 0", "[{l}2 2]"),
+        ("xadd {x}2 1-1 f v", "1-1"),
+        ("xread streams none {x}1 {x}2 5 5 0", "[[{x}2 [[1-1 [f v]]]]]"),
+        ("bitop or bits a b", "0"),
+        ("pfmerge p a b", "OK"),
+    ];
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Commands_across_slots_reply_alike_under_both_orders_and_stay_whole_under_all(bool ordersAll) =>
+        TestCluster.Run(ShapeOf(ordersAll), async cluster =>
+        {
+            foreach (var (request, reply) in Story)
+            {
+                cluster.Fabric.Sent.Clear();
+                Assert.Equal((request, reply), (request, await cluster.CallAsync(1, request)));
+                var jobs = cluster
+                    .Fabric.Sent.Select(static sent => (sent.Request as PeerRequest.ToLeader)?.Request ?? sent.Request)
+                    .OfType<PeerRequest.RunJobs>()
+                    .SelectMany(static sent => JobCodec.DecodeJobs(sent.Jobs)!.Jobs);
+                if (ordersAll && new Job([Asking.WordsOf(request)]) is { OnlySlot: null } whole)
+                {
+                    Assert.Equal([whole.Bytes], jobs.Select(static job => job.Bytes).Distinct());
+                }
+            }
+        });
+
+    [Theory]
+    [InlineData(false, "{a}b")]
+    [InlineData(true, "b")]
+    public void Concurrent_MSETs_are_never_seen_mixed(bool ordersAll, string second) => TestCluster.Run(ShapeOf(ordersAll), async cluster =>
+        {
+            var random = new Random(1);
+            foreach (var (from, to) in ((int, int)[])[(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)])
+            {
+                cluster.Link(from, to).Delay = () => TimeSpan.FromMilliseconds(random.Next(5));
+            }
+
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 3)
+                    .Select(async node =>
+                    {
+                        for (var round = 0; round < 20; round++)
+                        {
+                            Assert.Equal("OK", await cluster.CallAsync(node, $"mset a {node} other 0 {second} {node}"));
+                            Assert.Matches(@"^\[(\d) 0 \1\]$", await cluster.AskAsync(node, $"mget a other {second}"));
+                        }
+                    })
+            );
+        });
+
+    [Fact]
+    public void A_request_with_too_many_keys_for_one_job_runs_in_parts() => TestCluster.Run(ShapeOf(ordersAll: true), async cluster =>
+        {
+            var keys = Enumerable.Range(0, KeyParts.KeysMax + 1).Select(static index => $"{{t}}{index}").Append("other").ToList();
+            var pairs = string.Join(' ', keys.Select(static key => $"{key} first"));
+            Assert.Equal(["ERR", "nil"], [await cluster.CallAsync(1, $"mset {pairs} odd"), await cluster.CallAsync(1, "get other")]);
+            Assert.Equal("OK", await cluster.CallAsync(1, $"mset {pairs} {{t}}0 last"));
+            Assert.Equal("[last first]", await cluster.CallAsync(1, "mget {t}0 other"));
+            Assert.Equal($"{keys.Count}", await cluster.CallAsync(1, $"del {string.Join(' ', keys)} {{t}}0"));
+        });
+
+    [Fact]
+    public void A_request_whose_keys_do_not_fit_into_a_round_runs_in_parts() =>
+        TestCluster.Run(ShapeOf(ordersAll: true) with { Seams = static seams => seams with { OpenBytesMax = 4000 } }, async cluster =>
+        {
+            var keys = Enumerable.Range(0, 300).Select(static index => $"{{{index % 2}}}{index}").ToList();
+            var all = string.Join(' ', keys);
+            Assert.Equal("OK", await cluster.CallAsync(1, $"mset {string.Join(' ', keys.Select(static key => $"{key} {key}"))}"));
+            Assert.Equal("OOM", await cluster.ExecAsync(1, $"del {all}"));
+            Assert.Equal($"[{all}]", await cluster.AskAsync(1, $"mget {all}"));
+            Assert.Equal("300", await cluster.CallAsync(1, $"del {all}"));
+        });
+
+    private static ClusterShape ShapeOf(bool ordersAll) =>
+        new()
+        {
+            Level = ClusterLevel.Newest,
+            Settings = new ClusterSettings(ordersAll ? CommandOrder.All : CommandOrder.Slot, WithoutMajority.Merge),
+        };
+}
