@@ -21,6 +21,9 @@ public abstract record ReadOutcome
     /// </summary>
     public bool MayBeStale { get; init; }
 
+    /// <summary>The digest of the versions that a read found, if it <see cref="ReadOptions.IsOrdered"/>; otherwise 0.</summary>
+    internal ulong Version { get; init; }
+
     /// <summary>The key has a value, or several that were written concurrently.</summary>
     /// <param name="Values">At least one value. The last one is the last write.</param>
     /// <param name="Context">The context to send with a write that replaces all these values.</param>
@@ -35,6 +38,9 @@ public abstract record ReadOutcome
     public sealed record Unavailable(int Needed, int Got, string Detail) : ReadOutcome
     {
         private readonly HiddenFlag _isTransient;
+
+        /// <summary>True if a round holds the key, so that only the leader of its slot can read it.</summary>
+        internal bool IsHeld { get; init; }
 
         /// <summary>The detail, with the number of answers if owners were asked.</summary>
         internal string Explanation => Needed == 0 ? Detail : $"{Got} of {Needed} owners answered. {Detail}";

@@ -38,6 +38,12 @@ public sealed record ReadOptions
 
     /// <summary>True if a write will build on the answer, so that it must not be stale. Not sent to other nodes.</summary>
     internal bool RefusesStale { get; init; }
+
+    /// <summary>
+    /// True for the read of a Redis client, which fails if a round holds the key (<see cref="ReadOutcome.Unavailable.IsHeld"/>), and obeys
+    /// the setting <c>without-majority</c>. Not sent to other nodes.
+    /// </summary>
+    internal bool IsOrdered { get; init; }
 }
 
 /// <summary>Options of one write or delete. A property that is null takes the cluster's setting.</summary>
@@ -83,8 +89,36 @@ public sealed record WriteOptions
     /// <summary>The update given to <see cref="IToystore.UpdateAsync"/>, on its way to the owner that applies it.</summary>
     internal Update? Update { get; init; }
 
-    /// <summary>True if the result depends on the present value. One owner then does the write, with strict R and W.</summary>
-    internal bool DependsOnValue => Precondition is not null || Update is not null;
+    /// <summary>
+    /// True for the write of a Redis client, which is refused if a round holds the key, and obeys the setting <c>without-majority</c>. Not
+    /// sent to other nodes.
+    /// </summary>
+    internal bool IsOfRedis { get; init; }
+
+    /// <summary>The way in which a last-write-wins write is ordered with atomic operations.</summary>
+    internal WriteOrder Order { get; init; }
+
+    /// <summary>True if the write builds on the present value. The leader then does it, with strict R and W.</summary>
+    internal bool DependsOnValue => Precondition is not null || Update is not null || Order == WriteOrder.AtLeader;
+}
+
+/// <summary>The ways to order a last-write-wins write with atomic operations. The numbers are part of the peer protocol.</summary>
+internal enum WriteOrder : byte
+{
+    /// <summary>The write is ordered if its coordinator reaches a majority of the owners. Otherwise it falls back, and merges.</summary>
+    Preferred,
+
+    /// <summary>The client's node reaches a majority, so a coordinator that does not refuses the write.</summary>
+    Expected,
+
+    /// <summary>The write never falls back, and no stand-in counts.</summary>
+    Required,
+
+    /// <summary>A round held the key, so the leader runs the write as a conditional write without a condition.</summary>
+    AtLeader,
+
+    /// <summary>The write ignores holds.</summary>
+    None,
 }
 
 /// <summary>The durability that an owner reaches before it acknowledges a write.</summary>

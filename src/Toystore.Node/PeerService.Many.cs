@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
@@ -22,7 +23,7 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
-        var (replies, joined) = (new PeerReply[many.Each.Length], new int[many.Each.Length]);
+        var (replies, joined) = (new PeerReply[many.Each.Length], new Joined[many.Each.Length]);
         if (many.Each[0] is PeerRequest.CoordinateWrite)
         {
             return CoordinateAsync(snapshot, call, many, replies, cancellationToken);
@@ -34,15 +35,15 @@ internal sealed partial class PeerService
         Task? ending = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         for (var index = 0; index < replies.Length; index++)
         {
-            ending = joined[index] < 0 ? AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken) : ending;
+            ending = joined[index].Number < 0 ? AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken) : ending;
         }
 
         if (ending is not null)
         {
-            return FinishAsync(ending, replies, joined, group);
+            return FinishAsync(ending, many, replies, joined, group);
         }
 
-        AddStored(replies, joined, group);
+        AddStored(many, replies, joined, group);
         return new ValueTask<PeerReply>(new PeerReply.Many(replies));
     }
 
@@ -76,15 +77,6 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
-        if (
-            many.Each[index] is (PeerRequest.ReadDigest or PeerRequest.ReadLast) and PeerRequest.OfKey read
-            && TryReadVersions(snapshot, call, read) is { } versions
-        )
-        {
-            replies[index] = versions;
-            return before;
-        }
-
         if (many.Each[index] is PeerRequest.ReadContainer fetch)
         {
             var place = StoreKey.Data(fetch.Key);
@@ -92,7 +84,9 @@ internal sealed partial class PeerService
             return before;
         }
 
-        var answering = AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
+        var answering = many.Each[index] is PeerRequest.ReadDigest or PeerRequest.ReadLast
+            ? ReadVersionsAsync(snapshot, call, (PeerRequest.OfKey)many.Each[index], cancellationToken)
+            : AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
         if (!answering.IsCompletedSuccessfully)
         {
             return FollowAsync(before, replies, index, answering);
@@ -125,7 +119,7 @@ internal sealed partial class PeerService
             if (
                 many.Each[index] is PeerRequest.CoordinateWrite { IsPlain: true } write
                 && Fence(snapshot, call, write.Key, owns: true) is null
-                && batch.TryWrite(write.Key, write.Value!.Value.Bytes, write.Value.Value.ExpiresAt)
+                && batch.TryWrite(write.Key, write.Value!.Value.Bytes, write.Value.Value.ExpiresAt, order: write.Options.Order)
             )
             {
                 joined.Add(index);
@@ -150,13 +144,13 @@ internal sealed partial class PeerService
     }
 
     // Returns the writes that can go to the disk together, and their numbers in the group; -1 for all other requests.
-    private Replica.Group? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, int[] joined)
+    private Replica.Group? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, Joined[] joined)
     {
         Replica.Group? group = null;
 
         for (var index = 0; index < joined.Length; index++)
         {
-            joined[index] = -1;
+            joined[index] = new Joined(-1, default, default);
             if (many.Each[index] is not PeerRequest.StorePlain write)
             {
                 continue;
@@ -175,22 +169,25 @@ internal sealed partial class PeerService
                 group.Expect(joined.Length, snapshot);
             }
 
+            var watch = Holds.Watch(place.Slot);
             if (write.Durability == group.Durability && group.TryJoin(place, write.Container.Span))
             {
-                joined[index] = group.Count - 1;
+                joined[index] = new Joined(group.Count - 1, place.Slot, watch);
             }
         }
 
         return group;
     }
 
-    private void AddStored(PeerReply[] replies, int[] joined, Replica.Group? group)
+    private void AddStored(PeerRequest.Many many, PeerReply[] replies, Joined[] joined, Replica.Group? group)
     {
         for (var index = 0; index < replies.Length; index++)
         {
-            if (group is not null && joined[index] is >= 0 and var number)
+            if (group is not null && joined[index] is (>= 0 and var number, var slot, var watch))
             {
                 replies[index] = group[number] == StoreWrite.Done ? Stored : NotWritten(group[number]);
+                var write = (PeerRequest.StorePlain)many.Each[index];
+                replies[index] = WithVerdict(replies[index], new(StoreArea.Data, slot, write.Key), write.Notice, watch, isLast: true);
             }
         }
 
@@ -201,10 +198,16 @@ internal sealed partial class PeerService
         }
     }
 
-    private async ValueTask<PeerReply> FinishAsync(Task ending, PeerReply[] replies, int[] joined, Replica.Group? group)
+    private async ValueTask<PeerReply> FinishAsync(
+        Task ending,
+        PeerRequest.Many many,
+        PeerReply[] replies,
+        Joined[] joined,
+        Replica.Group? group
+    )
     {
         await ending;
-        AddStored(replies, joined, group);
+        AddStored(many, replies, joined, group);
         return new PeerReply.Many(replies);
     }
 
@@ -213,4 +216,7 @@ internal sealed partial class PeerService
         replies[index] = await answering;
         await (before ?? Task.CompletedTask);
     }
+
+    // A write in a group. Number: -1 for a request that has not joined. Watch: from before it joined.
+    private readonly record struct Joined(int Number, Slot Slot, HoldWatch Watch);
 }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -204,8 +205,9 @@ internal sealed partial class PeerService(
             PeerRequest.ReadValue read => Fence(snapshot, call, read.Key, owns: true) ?? new ValueTask<PeerReply>(ReadValue(read.Key)),
             PeerRequest.ReadDigest read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
             PeerRequest.ReadLast read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
+            PeerRequest.Withdraw notice => new ValueTask<PeerReply>(Withdraw(notice)),
             PeerRequest.StorePlain plain => plain.ToStore() is { } write
-                ? AnswerAsync(snapshot, call with { Request = write }, cancellationToken)
+                ? AnswerAsync(snapshot, call with { Request = write with { Notice = plain.Notice } }, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.Failed("the bytes of a write are not a container with one version")),
             PeerRequest.Store { For: var target } write when target != default => Fence(snapshot, call, write.Key, owns: false)
                 ?? KeepAsync(snapshot, write),
@@ -283,17 +285,27 @@ internal sealed partial class PeerService(
         return new PeerReply.StaleEpoch(snapshot.Epoch);
     }
 
-    private ValueTask<PeerReply> ReadContainerAsync(PeerRequest.ReadContainer read, CancellationToken cancellationToken)
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> ReadContainerAsync(PeerRequest.ReadContainer read, CancellationToken cancellationToken)
     {
-        var reading = copies.Replica.ReadAsync(read.Key, cancellationToken);
-        return reading.IsCompletedSuccessfully ? new ValueTask<PeerReply>(Held(reading.Result)) : FinishAsync(reading);
+        var place = StoreKey.Data(read.Key);
+        var watch = Holds.Watch(place.Slot);
+        var held = await copies.Replica.ReadAsync(read.Key, cancellationToken);
+        return held.Trouble == RecordTrouble.Unreadable
+            ? new PeerReply.Failed(HeldContainer.CannotBeRead)
+            : new PeerReply.Held(held.Container, held.Unknowing) { Hold = HoldSince(place, watch) };
+    }
 
-        static async ValueTask<PeerReply> FinishAsync(ValueTask<HeldContainer> reading) => Held(await reading);
+    private HeldKeys Holds => copies.Replica.Holds;
 
-        static PeerReply Held(HeldContainer held) =>
-            held.Trouble == RecordTrouble.Unreadable
-                ? new PeerReply.Failed(HeldContainer.CannotBeRead)
-                : new PeerReply.Held(held.Container, held.Unknowing);
+    // Earlier releases cannot read any other state than free.
+    private HoldState HoldSince(in StoreKey place, HoldWatch watch) =>
+        basis.Cluster.Now.HasOneOrder ? Holds.StateSince(place, watch) : HoldState.Free;
+
+    private PeerReply.Here Withdraw(PeerRequest.Withdraw notice)
+    {
+        Holds.EndNotice(StoreKey.Data(notice.Key), notice.Notice);
+        return PeerReply.Here.Instance;
     }
 
     [SkipLocalsInit]
@@ -301,10 +313,12 @@ internal sealed partial class PeerService(
     {
         Span<byte> record = stackalloc byte[RequestBatch.SentValueBytesMax];
         var now = UnixTime.From(basis.Seams.Time.GetUtcNow());
-        return !copies.Replica.TryReadLastValue(StoreKey.Data(key), now, record, out var value, out var digest)
+        var place = StoreKey.Data(key);
+        var watch = Holds.Watch(place.Slot);
+        return !copies.Replica.TryReadLastValue(place, now, record, out var value, out var digest)
                 ? new PeerReply.Failed("the key has to be read in another way")
-            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray())
-            : new PeerReply.HeldValue(digest, null);
+            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray()) { Hold = HoldSince(place, watch) }
+            : new PeerReply.HeldValue(digest, null) { Hold = HoldSince(place, watch) };
     }
 
     // Answers a question for the digest or the last write.
@@ -313,38 +327,69 @@ internal sealed partial class PeerService(
         in PeerCall call,
         PeerRequest.OfKey read,
         CancellationToken cancellationToken
-    ) => TryReadVersions(snapshot, call, read) is { } reply ? new ValueTask<PeerReply>(reply) : ReadVersionsAsync(read, cancellationToken);
-
-    // Null if the record is not at hand.
-    private PeerReply? TryReadVersions(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.OfKey read)
+    )
     {
         var place = StoreKey.Data(read.Key);
-        return Refusal(snapshot, call, place.Slot, owns: true)
-            ?? (
-                copies.Replica.TryReadDigest(place, out var digest, out var last, out var unknowing)
-                    ? Versions(read, digest, last, unknowing)
-                    : null
-            );
+        if (Refusal(snapshot, call, place.Slot, owns: true) is { } refusal)
+        {
+            return new ValueTask<PeerReply>(refusal);
+        }
+
+        var noticed = read is PeerRequest.ReadLast { Notice: not 0 and var notice } ? Holds.TryNotice(place, notice) : HoldState.Free;
+        var question = new VersionQuestion(read, place, Holds.Watch(place.Slot), noticed);
+        return copies.Replica.TryReadDigest(place, out var digest, out var last, out var unknowing)
+            ? new ValueTask<PeerReply>(Versions(question, digest, last, unknowing))
+            : ReadVersionsAsync(question, cancellationToken);
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<PeerReply> ReadVersionsAsync(PeerRequest.OfKey read, CancellationToken cancellationToken)
+    private async ValueTask<PeerReply> ReadVersionsAsync(VersionQuestion question, CancellationToken cancellationToken)
     {
-        var held = await copies.Replica.ReadAsync(read.Key, cancellationToken);
+        var held = await copies.Replica.ReadAsync(question.Place.Key, cancellationToken);
         return held.Trouble == RecordTrouble.Unreadable
             ? new PeerReply.Failed(HeldContainer.CannotBeRead)
-            : Versions(read, held.Container.Digest, held.Container.LastWrite?.Dot ?? default, held.Unknowing);
+            : Versions(question, held.Container.Digest, held.Container.LastWrite?.Dot ?? default, held.Unknowing);
     }
 
-    private static PeerReply Versions(PeerRequest.OfKey read, ulong digest, Dot last, bool unknowing) =>
-        read is PeerRequest.ReadLast ? new PeerReply.LastWrite(last, unknowing) : new PeerReply.HeldDigest(digest, unknowing);
+    private PeerReply Versions(in VersionQuestion question, ulong digest, Dot last, bool unknowing) =>
+        question.Request switch
+        {
+            PeerRequest.ReadLast { Notice: 0 } => new PeerReply.LastWrite(last, unknowing),
+            PeerRequest.ReadLast => new PeerReply.LastWrite(last, unknowing)
+            {
+                Hold = question.Noticed,
+                Digest = digest,
+                Mark = copies.Marks.Mark,
+            },
+            _ => new PeerReply.HeldDigest(digest, unknowing) { Hold = HoldSince(question.Place, question.Watch) },
+        };
 
     // Step 7 of a PUT (ARCHITECTURE.md): another owner merges it into its copy.
-    private ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since) =>
-        AnswerAsync(
-            write,
-            copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since))
-        );
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since)
+    {
+        var place = StoreKey.Data(write.Key);
+        var watch = Holds.Watch(place.Slot);
+        var local = await copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since));
+        var reply = ReplyTo(write, local, await local.Stored);
+
+        // After these two refusals the write comes again, so its notice stays.
+        return reply is PeerReply.Stale or PeerReply.StaleEpoch
+            ? reply
+            : WithVerdict(reply, place, write.Notice, watch, PlainOrder.IsLast(write.Container, local.Result));
+    }
+
+    // Ends the notice of a write that the disk has answered.
+    private PeerReply WithVerdict(PeerReply reply, in StoreKey place, ulong notice, HoldWatch watch, bool isLast)
+    {
+        if (notice == 0)
+        {
+            return reply;
+        }
+
+        var verdict = Holds.Judge(place, notice, watch, isLast);
+        return reply is PeerReply.Stored ? PeerReply.Stored.Of(verdict) : reply;
+    }
 
     private static bool AreDistinctIn(Slot slot, Key[] keys)
     {
@@ -414,8 +459,8 @@ internal sealed partial class PeerService(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> AnswerAsync(PeerRequest.Store write, ValueTask<LocalWrite> changing)
     {
-        var local = await changing;
-        return ReplyTo(write, local, await local.Stored);
+        var kept = await changing;
+        return ReplyTo(write, kept, await kept.Stored);
     }
 
     private PeerReply ReplyTo(PeerRequest.Store write, in LocalWrite local, StoreWrite stored)
@@ -527,4 +572,7 @@ internal sealed partial class PeerService(
             : outcome is null ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
             : new PeerReply.Written(outcome);
     }
+
+    // A question for the digest or the last write, whose copy is being read. Noticed: the state that its notice has met.
+    private readonly record struct VersionQuestion(PeerRequest.OfKey Request, StoreKey Place, HoldWatch Watch, HoldState Noticed);
 }

@@ -63,7 +63,8 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
 
     /// <summary>True if the owner that a request has asked has a record with this digest, and knows all that it should.</summary>
     public bool Confirms(int number, ulong digest) =>
-        this[number].Reply is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest;
+        (this[number].Reply is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest)
+        || (this[number].Reply is PeerReply.LastWrite { Unknowing: false } last && last.Digest == digest);
 
     /// <summary>Adds a request, which <see cref="Send"/> sends. Returns its number.</summary>
     public int Add(NodeId to, Slot slot, PeerRequest request)

@@ -16,7 +16,7 @@ namespace Toystore.Node.Requests;
 /// The writes of a <see cref="RequestBatch"/>: stored here as one, and brought to the other owners of their keys with one message to each.
 /// Whatever an owner does not plainly store goes on alone, as a single write does.
 /// </summary>
-internal sealed class BatchedWrites
+internal sealed partial class BatchedWrites
 {
     private static readonly WriteOutcome.Unknown LateHere = new(1, 0, "The disk of the only owner failed, or did not write it in time.");
 
@@ -54,10 +54,19 @@ internal sealed class BatchedWrites
     /// <summary>
     /// Adds a write. <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
     /// <paramref name="question"/>: the number of the question for what another owner holds; -1 if there is none.
+    /// <paramref name="notice"/>: 0 for a write that ignores holds.
     /// </summary>
-    public void Add(in StoreKey place, in PlainWrite write, bool replaces, int question, bool hasOtherOwners)
+    public void Add(
+        in StoreKey place,
+        in PlainWrite write,
+        bool replaces,
+        int question,
+        bool hasOtherOwners,
+        WriteOrder order,
+        ulong notice
+    )
     {
-        _writes.Add(new BatchedWrite(place, write, replaces, question));
+        _writes.Add(new BatchedWrite(place, write, replaces, question) { Order = order, Notice = notice });
         Bytes += write.Value.Length;
         HaveOtherOwners |= hasOtherOwners;
     }
@@ -68,6 +77,7 @@ internal sealed class BatchedWrites
         (Bytes, HaveOtherOwners, _replication, _storing) = (0, false, null, null);
         _writes.Clear();
         _group?.Clear();
+        _notices?.Clear();
     }
 
     /// <summary>Carries out writes of which this node has the only copies.</summary>
@@ -85,8 +95,10 @@ internal sealed class BatchedWrites
 
     /// <summary>Carries out writes that other nodes have to store, too. The questions that were asked before have their answers.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
-    public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, Deadline deadline)
+    public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, long began, Deadline deadline)
     {
+        (_began, _isPrompt) = (began, _parts.IsPrompt(began));
+
         // Whoever waits for a write may have been told that its outcome is unknown, and have written again. So it does not begin any more.
         var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
@@ -94,6 +106,7 @@ internal sealed class BatchedWrites
         var calls = replication.Calls;
         AddWrites(cluster, replication);
         calls.Send(deadline);
+        Withdraw(cluster, questions);
         if (_storing is not null)
         {
             calls.Follow(_storing);
@@ -103,6 +116,7 @@ internal sealed class BatchedWrites
         await calls.UntilAsync(Deadline.After(deadline.Remaining(_parts.Time) / 4, _parts.Time), _areDone);
         Conclude();
         var going = GoOn(cluster, deadline);
+        _notices = going is null && _storing?.IsCompleted != false ? _notices : null;
         (var group, _group) = (going is null && _storing is null ? _group : null, null);
         _ = BringMissedAsync(replication, group, deadline);
         foreach (var (write, outcome) in going ?? [])
@@ -121,6 +135,7 @@ internal sealed class BatchedWrites
         if (!await Alarm.EndsBeforeAsync(ending, deadline, _parts.Wheel))
         {
             _group = null;
+            _notices = null;
         }
 
         ConcludeHere();
@@ -145,7 +160,10 @@ internal sealed class BatchedWrites
         keys.Flush();
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (KnowsEarlier(ref write, questions) && _group.TryJoin(write.Place, write.Plain))
+            if (
+                KnowsEarlier(ref write, questions)
+                && (write.Notice == 0 ? _group.TryJoin(write.Place, write.Plain) : TryJoinInOrder(ref write, questions))
+            )
             {
                 write.Joined = _group.Count - 1;
                 write.Context = write.Plain.Details is { } details
@@ -154,7 +172,7 @@ internal sealed class BatchedWrites
             }
         }
 
-        return _group.WriteAsync();
+        return _notices is null ? _group.WriteAsync() : _notices.EndAfterAsync(_group.WriteAsync());
     }
 
     // True if a write will replace all that was done before it began: it gets its dot above the last write of another owner or, under the
@@ -187,6 +205,7 @@ internal sealed class BatchedWrites
                 : _group is null ? write.Told(LateHere)
                 : _group[write.Joined] switch
                 {
+                    StoreWrite.Done when write.Notice != 0 && _notices![write.OwnNotice] == CopyCounts.No => write.Told(UnorderedHere),
                     StoreWrite.Done => write.Told(_doneHere),
                     StoreWrite.Failed => write.Told(LateHere),
                     _ => null, // it left nothing behind
@@ -203,7 +222,7 @@ internal sealed class BatchedWrites
                 continue; // it left nothing behind
             }
 
-            var store = new PeerRequest.StorePlain(write.Key, container, _group.Durability);
+            var store = new PeerRequest.StorePlain(write.Key, container, _group.Durability) { Notice = write.Notice };
             write.Sent = replication.Add(write.Slot, OwnersNeeded.Of(cluster, write.Slot), store);
         }
     }
@@ -221,11 +240,15 @@ internal sealed class BatchedWrites
         return true;
     }
 
-    private bool IsDone(in BatchedWrite write) =>
-        _replication!.Fold(write.Sent!.Value, _storing?.IsCompleted == false ? null : _group![write.Joined]).State == WriteState.Done;
+    private bool IsDone(in BatchedWrite write)
+    {
+        StoreWrite? own = _storing?.IsCompleted == false ? null : _group![write.Joined];
+        return _replication!.Fold(write.Sent!.Value, own).State == WriteState.Done && HasWitnesses(write, own);
+    }
 
     private void Conclude()
     {
+        _isPrompt = _parts.IsPrompt(_began);
         var done = default(WriteOutcome.Done);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -246,7 +269,10 @@ internal sealed class BatchedWrites
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
             if (write is { Sent: { } sent, Outcome: null })
             {
-                var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent));
+                var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent))
+                {
+                    Ordered = write.Notice == 0 ? null : ToOrdered(cluster, write),
+                };
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
                 (going ??= []).Add(
                     (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
@@ -257,7 +283,13 @@ internal sealed class BatchedWrites
         return going;
     }
 
-    private WriteOptions OptionsOf(in BatchedWrite write) => new() { Durability = _durability, OmitsContext = write.Context is null };
+    private WriteOptions OptionsOf(in BatchedWrite write) =>
+        new()
+        {
+            Durability = _durability,
+            OmitsContext = write.Context is null,
+            Order = write.Order,
+        };
 
     // The requests have their bytes in the group, so that is used again only if every one of them was stored.
     private async Unawaited BringMissedAsync(Replication replication, Replica.Group? group, Deadline deadline)
@@ -275,6 +307,9 @@ internal sealed class BatchedWrites
         public readonly bool Replaces = replaces;
         public readonly int Question = question;
         public PlainWrite Plain = plain;
+        public WriteOrder Order;
+        public ulong Notice; // 0 if the write ignores holds
+        public int OwnNotice; // its number among this node's notices
         public int Joined = -1; // its number in the group
         public Replicated? Sent; // null if nothing has been stored
         public ContextToken? Context; // for the answer; null if the client wants none

@@ -61,6 +61,8 @@ internal sealed partial class Coordinator
             PlainWrite(cluster, key, Slot.Of(key), write.Value, deadline) with
             {
                 Options = options,
+                Sloppy = IsSloppy(options),
+                Ordered = before.Ordered,
                 Replaces = write.Covers == Coverage.Held && !options.OmitsContext,
             },
             write,
@@ -163,6 +165,7 @@ internal sealed partial class Coordinator
             {
                 Newest = local.Newest,
             };
+            request.Ordered?.IsSent = true;
             var gathering = Begin(request, store);
             if (self < 0)
             {
@@ -186,6 +189,13 @@ internal sealed partial class Coordinator
                 }
 
                 (request, written) = await GoOnAsync(request, store, written);
+            }
+
+            // An ordered write is minted only once: others may have read and replaced it by now.
+            if (request.Ordered is not null)
+            {
+                parts.Replica.Adopt(written.TooLow);
+                return Outcome(request, write, local, written, durability);
             }
 
             // A second mint replaces the first, so this node must still write in the same place: as an owner, or as a stand-in. For a write
@@ -304,6 +314,7 @@ internal sealed partial class Coordinator
         new(parts, request.Cluster, store, request.Needed, request.Deadline, request.Sloppy ? Shares.StandIn : Shares.Keep)
         {
             GoesOn = !request.IsAtomic,
+            Ordered = request.Ordered,
         };
 
     private static void SendToOthers(CoordinatedWrite request, WriteGathering gathering, int self, PeerReply?[]? answers = null)
@@ -467,5 +478,9 @@ internal sealed partial class Coordinator
     /// <summary>The first try of a write that was stored and sent together with others.</summary>
     /// <param name="Local">The write to this node's copy.</param>
     /// <param name="Answers">The answers of the owners, by their positions; null where there is none.</param>
-    internal sealed record FirstTry(LocalWrite Local, PeerReply?[] Answers);
+    internal sealed record FirstTry(LocalWrite Local, PeerReply?[] Answers)
+    {
+        /// <summary>The notices of a write that heeds holds; null for any other.</summary>
+        public OrderedWrite? Ordered { get; init; }
+    }
 }

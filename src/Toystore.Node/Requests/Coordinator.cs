@@ -50,7 +50,9 @@ internal sealed partial class Coordinator(CoordinationParts parts)
                 return new ReadOutcome.Invalid(problem);
             }
 
-            var reading = await _reader.ReadAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken);
+            var reading = options.IsOrdered
+                ? await _reader.ReadInOrderAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken)
+                : await _reader.ReadAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken);
             if (reading.Container is { } container)
             {
                 return Shown(cluster, key, container, options, reading.StandIns);
@@ -87,7 +89,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         }
 
         var (quorums, needed) = (cluster.Ring.QuorumsOf(slot), OwnersNeeded.Of(cluster, slot, options.W));
-        var (sloppy, policy) = (options.Sloppy ?? true, cluster.Topology.PolicyFor(key));
+        var (sloppy, policy) = (IsSloppy(options), cluster.Topology.PolicyFor(key));
 
         // A last write to a key with the policy Replace replaces everything, since readers that are shown all values would see the earlier
         // ones beside it. With a context it replaces just what that shows: the retry of an unknown write must not replace anything newer.
@@ -98,14 +100,26 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             : (options.Policy ?? policy) == ConflictPolicy.Replace && options.Context is null;
         var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, sloppy, deadline) { Replaces = replaces };
 
+        var order = isLastWrite && PlainOrder.AppliesTo(cluster, slot, key) ? options.Order : WriteOrder.None;
+
         // A batch goes by the policy of the key to find out what a write replaces.
         if (
             (!replaces || policy == ConflictPolicy.Replace)
-            && await Singles.TryAsync(key, value, seen, isLastWrite || replaces ? Coverage.All : Coverage.Seen, options, deadline)
+            && await Singles.TryAsync(key, value, seen, isLastWrite || replaces ? Coverage.All : Coverage.Seen, options, order, deadline)
                 is { } batched
         )
         {
             return batched;
+        }
+
+        if (order != WriteOrder.None)
+        {
+            if (LeavesNotices(request))
+            {
+                return await WriteInOrderAsync(request, seen);
+            }
+
+            parts.Counters.CountFallback();
         }
 
         if (request.Replaces)
@@ -182,12 +196,12 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
         return problem is not null
             ? new WriteOutcome.Invalid(problem)
-            : TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: (options.Sloppy ?? true) && !options.DependsOnValue);
+            : TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: IsSloppy(options) && !options.DependsOnValue);
     }
 
     // Reads what there is, and then writes once. An owner's objection to a write that is on its way must not widen what the write replaces:
     // others may have read it, and written, by then.
-    private async ValueTask<WriteOutcome?> ReplaceAsync(CoordinatedWrite request, VersionVector seen)
+    private async ValueTask<WriteOutcome?> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
     {
         var (cluster, value) = (request.Cluster, request.Value);
         var covering = Math.Min(
@@ -223,7 +237,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         return await SpreadAsync(
             request,
-            new ClientWrite(value, seen.Join(held.Context), Coverage.Held, request.Options.RequestId, default)
+            new ClientWrite(value, seen.Join(held.Context), Coverage.Held, request.Options.RequestId, default) { Last = last }
         );
     }
 
@@ -243,6 +257,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     public IEnumerable<QueueReading> Queues() =>
         [new("keys being healed", _reader.Healing, null), .. parts.Hints.Queues, .. parts.HintStore.Queues()];
 
+    private static bool IsSloppy(WriteOptions options) => options is { Sloppy: not false, Order: not WriteOrder.Required };
+
     // The number of owners that a last write asks for the last one before it.
     private static int AskedBefore(Quorums quorums, int? w) => Math.Max(quorums.Overlap ? quorums.Covering : 1, w ?? quorums.Writes);
 
@@ -254,9 +270,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     {
         var policy = options.Policy ?? cluster.Topology.PolicyFor(key);
         var now = UnixTime.From(parts.Time.GetUtcNow());
+        var version = options.IsOrdered ? container.Digest : 0;
         if (Presentation.HeadOf(container, now) is not null)
         {
-            return new ReadOutcome.Invalid(Presentation.HoldsCollection) { StandIns = standIns };
+            return new ReadOutcome.Invalid(Presentation.HoldsCollection) { StandIns = standIns, Version = version };
         }
 
         var values = Presentation.Values(container, policy, now);
@@ -265,12 +282,14 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             return new ReadOutcome.Found(values, options.OmitsContext ? default : Token(cluster, Slot.Of(key), container.Context))
             {
                 StandIns = standIns,
+                Version = version,
             };
         }
 
         return new ReadOutcome.NotFound(options.OmitsContext ? null : Token(cluster, Slot.Of(key), container.Context))
         {
             StandIns = standIns,
+            Version = version,
         };
     }
 
@@ -356,5 +375,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         /// <summary>True if the write depends on what its leader has read.</summary>
         public bool IsAtomic { get; init; }
+
+        /// <summary>The notices of a write that heeds holds; null for any other.</summary>
+        public OrderedWrite? Ordered { get; init; }
     }
 }

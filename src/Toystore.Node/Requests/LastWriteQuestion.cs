@@ -3,9 +3,11 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -15,7 +17,30 @@ namespace Toystore.Node.Requests;
 /// <param name="IsCovering">True if as many owners answered as were needed: every write acknowledged before the question is below or at
 /// <paramref name="Last"/>, or in this node's own copy.</param>
 /// <param name="Newer">The topology under which the write has to start again; none if it need not.</param>
-internal readonly record struct LastWriteReading(Dot Last, bool IsCovering, Newer Newer);
+internal readonly record struct LastWriteReading(Dot Last, bool IsCovering, Newer Newer)
+{
+    /// <summary>The state of the key, if the question was to leave notices.</summary>
+    public NoticeState Notices { get; init; }
+}
+
+/// <summary>The results of leaving notices. Only in the first one do any notices stand.</summary>
+internal enum NoticeState : byte
+{
+    /// <summary>Enough owners have a notice, so the write can get its dot.</summary>
+    Left,
+
+    /// <summary>A majority has answered, and a round holds the key or may hold it.</summary>
+    Held,
+
+    /// <summary>Too few owners that know the key can be reached.</summary>
+    NoMajority,
+
+    /// <summary>Too few owners have answered, because some are overloaded.</summary>
+    Overloaded,
+
+    /// <summary>Too few owners have answered, but they are not known to be out of reach.</summary>
+    Unanswered,
+}
 
 /// <summary>
 /// Asks owners for the last write that they hold of a key, before the next one gets its dot.
@@ -42,6 +67,19 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
     private bool _isOver;
     private Dot _last;
     private Newer _newer;
+    private OwnerSet _noticed; // owners whose answers the dot builds on, and that have the notice
+    private OwnerSet _unanswered; // owners that may have the notice all the same
+    private OwnerSet _knowing; // owners that have answered and know the key, whether or not it is free
+    private OwnerSet _unable; // owners that cannot be reached, or do not know the key
+    private bool _isHeld;
+    private bool _isOverloaded;
+
+    /// <summary>The write for which the question leaves notices; null to ignore holds.</summary>
+    public OrderedWrite? Write { get; init; }
+
+    private int Covering => cluster.Ring.QuorumsOf(_slot).Covering;
+
+    private bool NeedsLeader => _isHeld && _knowing.Count >= Covering;
 
     /// <summary>
     /// Asks owners until enough have answered, none is left to ask, or half of the time is up. This node's own copy counts as an answer if
@@ -54,7 +92,8 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         if (self >= 0)
         {
             _asked.Add(self);
-            _answers += parts.Replica.Known?.Knows(_slot) == false ? 0 : 1;
+            var hold = Write is null ? HoldState.Free : parts.Replica.Holds.TryNotice(StoreKey.Data(key), Write.Notice);
+            AddAnswer(self, hold, knows: parts.Replica.Known?.Knows(_slot) != false);
         }
 
         if (!Step())
@@ -68,11 +107,23 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             parts.Wheel.Cancel(this);
         }
 
+        LastWriteReading reading;
+        OwnerSet noticed;
+        OwnerSet unanswered;
         lock (_lock)
         {
             _isOver = true;
-            return new LastWriteReading(_last, _answers >= needed, _newer);
+            reading = new LastWriteReading(_last, _answers >= needed, _newer) { Notices = Write is null ? default : StateOfNotices() };
+            (noticed, unanswered) = (_noticed, _unanswered);
         }
+
+        if (Write is not null)
+        {
+            Write.Noticed = reading.Notices == NoticeState.Left ? noticed : default;
+            Write.Withdraw((noticed | unanswered) - Write.Noticed);
+        }
+
+        return reading;
     }
 
     protected internal override void OnDue()
@@ -109,7 +160,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             int owner;
             lock (_lock)
             {
-                if (_answers >= needed || _newer.IsThere || _isOver)
+                if (_answers >= needed || _newer.IsThere || _isOver || NeedsLeader)
                 {
                     return true;
                 }
@@ -120,19 +171,91 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 }
 
                 _asked.Add(owner);
+                _unanswered.Add(owner);
                 _underway++;
             }
 
-            _ = AskAsync(cluster.Ring.Owners(_slot)[owner]);
+            _ = AskAsync(owner);
         }
     }
 
-    private async Unawaited AskAsync(NodeId owner)
+    private NoticeState StateOfNotices()
     {
+        if (_knowing.Count >= Covering)
+        {
+            return _answers >= Covering && !_isHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
+        }
+
+        var owners = cluster.Ring.Owners(_slot);
+        var able = 0;
+        for (var position = 0; position < owners.Length; position++)
+        {
+            able += _knowing.Has(position) || (!_unable.Has(position) && parts.Reaches(cluster, owners[position])) ? 1 : 0;
+        }
+
+        return able < Covering ? NoticeState.NoMajority
+            : _isOverloaded ? NoticeState.Overloaded
+            : NoticeState.Unanswered;
+    }
+
+    private void AddAnswer(int position, HoldState hold, bool knows)
+    {
+        if (!knows)
+        {
+            _unable.Add(position);
+            _unanswered.Add(position);
+            return;
+        }
+
+        _knowing.Add(position);
+        _unanswered.Remove(position);
+        _isHeld |= hold == HoldState.Held;
+        if (hold == HoldState.Free)
+        {
+            _noticed.Add(position);
+            _answers++;
+        }
+    }
+
+    private void AddReply(int position, PeerReply? reply, bool knows)
+    {
+        switch (reply)
+        {
+            case PeerReply.OfCopy copy:
+                AddAnswer(position, Write is null ? HoldState.Free : copy.Hold, knows);
+                break;
+            case null or PeerReply.Unreachable:
+                _unable.Add(position);
+                _unanswered.Remove(position);
+                break;
+            case PeerReply.Failed:
+                _unable.Add(position);
+                break;
+            case PeerReply.Overloaded or PeerReply.StaleEpoch:
+                _isOverloaded = true;
+                _unanswered.Remove(position);
+                break;
+        }
+    }
+
+    private async Unawaited AskAsync(int position)
+    {
+        var owner = cluster.Ring.Owners(_slot)[position];
+        var question = new PeerRequest.ReadLast(key) { Notice = Write?.Notice ?? 0 };
         var sent = parts.Time.GetTimestamp();
         var reply = cluster.IsMember(owner)
-            ? await parts.Peers.CallAsync(owner, cluster.EpochOf(_slot), new PeerRequest.ReadLast(key), _half, CancellationToken.None)
+            ? await parts.Peers.CallAsync(owner, cluster.EpochOf(_slot), question, _half, CancellationToken.None)
             : null;
+        if (reply is PeerReply.LastWrite { Mark.Value: > 0 } marked)
+        {
+            parts.Replica.Adopt(marked.Mark);
+        }
+
+        if (reply is PeerReply.OfCopy { Hold: HoldState.Unsure })
+        {
+            parts.Choice.Laggards.SaidUnknowing(owner);
+        }
+
         var last = reply switch
         {
             PeerReply.LastWrite { Unknowing: false } answer => answer.Dot,
@@ -142,7 +265,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         lock (_lock)
         {
             _underway--;
-            _answers += last is null ? 0 : 1;
+            AddReply(position, reply, knows: last is not null);
             _last = last is { } dot && dot.CompareTo(_last) > 0 ? dot : _last;
             _newer =
                 reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(cluster, owner, theirs) is { IsThere: true } newer ? newer : _newer;

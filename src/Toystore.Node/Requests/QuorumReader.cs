@@ -43,7 +43,7 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>Returns the outcome of a read that has no container, and needed so many answers.</summary>
     public ReadOutcome.Unavailable Failure(int needed) =>
-        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null };
+        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null, IsHeld = Transient == Refusals.Held };
 }
 
 /// <summary>
@@ -60,6 +60,8 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 /// </remarks>
 internal sealed class QuorumReader(CoordinationParts parts)
 {
+    private static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
+
     private readonly RecordHealing _healing = new(parts);
     private readonly ReadGatherings _gatherings = new(parts);
 
@@ -143,6 +145,21 @@ internal sealed class QuorumReader(CoordinationParts parts)
         }
     }
 
+    /// <summary>
+    /// Reads a key as <see cref="ReadAsync"/> does, but fails with <see cref="Refusals.Held"/> if only the leader can order the read.
+    /// </summary>
+    public ValueTask<QuorumReading> ReadInOrderAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        int needed,
+        bool sloppy,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) =>
+        parts.IsHeldHere(cluster, StoreKey.Data(key))
+            ? new(Held)
+            : ReadAsync(cluster, key, needed, sloppy, deadline, cancellationToken, order: ReadOrder.Ordered);
+
     /// <summary>Reads a key. <paramref name="sloppy"/>: true to ask stand-ins as well if fewer than R owners can be reached.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QuorumReading> ReadAsync(
@@ -151,12 +168,14 @@ internal sealed class QuorumReader(CoordinationParts parts)
         int needed,
         bool sloppy,
         Deadline deadline,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        ReadOrder order = ReadOrder.None
     )
     {
+        var began = parts.Time.GetTimestamp();
         Task<HeldContainer>? own = null;
         var slot = Slot.Of(key);
-        if (needed == 1 && cluster.PositionToRead(slot) >= 0)
+        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None)
         {
             var reading = parts.Replica.ReadAsync(key, CancellationToken.None);
             if (!reading.IsCompletedSuccessfully)
@@ -180,10 +199,26 @@ internal sealed class QuorumReader(CoordinationParts parts)
             var gathering = _gatherings
                 .Rent()
                 .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken)
+                .In(order)
                 .Without(ahead);
             try
             {
-                switch (await gathering.DecideAsync())
+                var state = await gathering.DecideAsync();
+                if (order != ReadOrder.None && NeedsLeader(gathering, state, order, began))
+                {
+                    // After a restart an owner is unsure of whole slots. The others can spare the leaders that load.
+                    var others = cluster.Ring.Owners(slot).Length - gathering.Unsure.Count;
+                    if (gathering.IsHeld || gathering.Unsure.Count == 0 || ahead.Count > 0 || others < needed)
+                    {
+                        return Held;
+                    }
+
+                    (order, ahead, sloppy) = (ReadOrder.SecondTry, gathering.Unsure, false);
+                    continue;
+                }
+
+                var orderedSince = order == ReadOrder.None ? default(long?) : began;
+                switch (state)
                 {
                     case ReadState.Agreed:
                         if (gathering.Unknowing() is { Count: > 0 } unknowing)
@@ -193,11 +228,13 @@ internal sealed class QuorumReader(CoordinationParts parts)
 
                         return cluster.Topology.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)
                             ? gathering.Reading()
-                            : gathering.WithOwnPart(await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline));
+                            : gathering.WithOwnPart(
+                                await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince)
+                            );
                     case ReadState.NeedsRepair:
                         parts.Counters.CountReadRepair();
                         var lacking = gathering.Unknowing();
-                        var repaired = await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline);
+                        var repaired = await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince);
                         if (lacking.Count > 0)
                         {
                             // Not with what was written back: the others may have answered before the record was lost.
@@ -246,6 +283,17 @@ internal sealed class QuorumReader(CoordinationParts parts)
         }
     }
 
+    private bool NeedsLeader(ReadGathering read, ReadState state, ReadOrder order, long began)
+    {
+        if (state == ReadState.Hopeless)
+        {
+            return order == ReadOrder.SecondTry;
+        }
+
+        // Without a majority the read falls back, whatever is held.
+        return read.HasReachedOwners && (read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !parts.IsPrompt(began));
+    }
+
     // True if no later read by the old owners or by the new ones knows less than this one, or if that is not promised.
     private static bool IsWithBoth(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
     {
@@ -283,17 +331,26 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed) =>
         cluster.Ring.QuorumsOf(slot) is var quorums && needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
 
+    // `orderedSince`: the timestamp at which a read began that heeds holds; null for any other.
     private async ValueTask<QuorumReading> GiveBackAsync(
         ClusterSnapshot cluster,
         Key key,
         ReadQuorum read,
         int needed,
         bool sloppy,
-        Deadline deadline
+        Deadline deadline,
+        long? orderedSince
     )
     {
         var slot = Slot.Of(key);
         var promised = IsPromised(cluster, slot, read, needed);
+        var ordered =
+            promised && orderedSince is { } began
+                ? new OrderedWrite(parts, cluster, StoreKey.Data(key), began)
+                {
+                    Order = sloppy ? WriteOrder.Preferred : WriteOrder.Required,
+                }
+                : null;
         var holders = OwnersNeeded.Of(cluster, slot);
         var repair = WriteBack.Begin(
             parts,
@@ -302,7 +359,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
             read,
             holders,
             deadline,
-            onlyStale: !promised || cluster.Topology.StageOf(slot) == MoveStage.Settled
+            onlyStale: !promised || cluster.Topology.StageOf(slot) == MoveStage.Settled,
+            ordered: ordered
         );
         if (!promised)
         {
@@ -310,12 +368,27 @@ internal sealed class QuorumReader(CoordinationParts parts)
         }
 
         var written = await repair.DecideAsync();
-        if (written.State != WriteState.Done && !written.Newer.IsThere)
+        if (written.State != WriteState.Done && !written.Newer.IsThere && !written.IsUnordered)
         {
             // Not all stale owners could be repaired: any other member will do.
             written = await WriteBack
-                .Begin(parts, cluster, key, read, holders, deadline, onlyStale: false, shares: sloppy ? Shares.StandIn : Shares.Leave)
+                .Begin(
+                    parts,
+                    cluster,
+                    key,
+                    read,
+                    holders,
+                    deadline,
+                    onlyStale: false,
+                    shares: sloppy ? Shares.StandIn : Shares.Leave,
+                    ordered: ordered
+                )
                 .DecideAsync();
+        }
+
+        if (written is { IsUnordered: true, State: not WriteState.Done })
+        {
+            return Held;
         }
 
         return written.State == WriteState.Done

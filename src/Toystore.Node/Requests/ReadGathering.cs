@@ -3,11 +3,13 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -233,7 +235,7 @@ internal sealed partial class ReadGathering : Gathering
         {
             // One more owner is asked if the budget allows it; and in any case when a quarter of the time has gone, while there is enough
             // left for the answer.
-            _expired = _deadline.HasPassed(_parts.Time);
+            _expired = _deadline.HasPassed(_parts.Time) || (_order == ReadOrder.SecondTry && _hedged);
             _hedgeDue = !_isLate;
             _isLate = _hedged;
             _hedged = true;
@@ -300,6 +302,7 @@ internal sealed partial class ReadGathering : Gathering
         enough = enough && (!_hedged || _standIns == 0 || _fold.Answers + _underway - CountSuspects() >= _needed);
         return enough ? -1
             : _parts.Choice.Pick(_cluster.Ring.Owners(_slot), _asked) is >= 0 and var owner ? owner
+            : WaitsForOwners ? -1
             : NextStandIn();
     }
 
@@ -354,6 +357,7 @@ internal sealed partial class ReadGathering : Gathering
 
     private async Unawaited AskSelfAsync()
     {
+        var watch = _parts.Replica.Holds.Watch(_slot);
         var held = _own is not null ? await _own : await _parts.Replica.ReadAsync(_key, CancellationToken.None);
         lock (_lock)
         {
@@ -374,6 +378,10 @@ internal sealed partial class ReadGathering : Gathering
             else
             {
                 AddContainer(_self, held.Container, held.Unknowing);
+                if (_order != ReadOrder.None && !held.Unknowing)
+                {
+                    AddHold(_self, _parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, _slot, _key), watch));
+                }
             }
         }
 
@@ -397,9 +405,11 @@ internal sealed partial class ReadGathering : Gathering
                     break;
                 case PeerReply.Held held:
                     AddContainer(owner, held.Container, held.Unknowing);
+                    AddHold(owner, held.Unknowing ? HoldState.Free : held.Hold);
                     break;
                 case PeerReply.HeldDigest { Unknowing: false } digest:
                     _fold.AddDigest(owner, digest.Digest);
+                    AddHold(owner, digest.Hold);
                     break;
                 case PeerReply.HeldDigest:
                     _fold.AddUnknowing(owner, Container.Empty);
@@ -430,7 +440,12 @@ internal sealed partial class ReadGathering : Gathering
             _parts.Hedging.Observe(sent);
         }
 
-        if (reply is PeerReply.Held { Unknowing: true } or PeerReply.HeldDigest { Unknowing: true })
+        if (
+            reply
+            is PeerReply.Held { Unknowing: true }
+                or PeerReply.HeldDigest { Unknowing: true }
+                or PeerReply.OfCopy { Hold: HoldState.Unsure }
+        )
         {
             _parts.Choice.Laggards.SaidUnknowing(node);
         }

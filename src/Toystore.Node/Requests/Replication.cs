@@ -61,6 +61,26 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
         return quorum;
     }
 
+    /// <summary>True if enough copies of a plain write count. <paramref name="own"/>: the verdict on this node's copy.</summary>
+    public bool HasWitnesses(in Replicated write, CopyCounts own, bool isPrompt)
+    {
+        var quorums = cluster.Ring.QuorumsOf(write.Slot);
+        var counted = own.IsEnough(isPrompt) ? 1 : 0;
+        for (var call = write.FirstCall; call < write.FirstCall + quorums.Copies - 1; call++)
+        {
+            counted += Calls[call].Reply is PeerReply.Stored stored && stored.Counts.IsEnough(isPrompt) ? 1 : 0;
+        }
+
+        return counted >= PlainOrder.Witnesses(quorums);
+    }
+
+    /// <summary>Returns the verdict of another node on its copy of a plain write, as far as it has answered.</summary>
+    public CopyCounts VerdictOf(in Replicated write, NodeId node)
+    {
+        var position = cluster.Ring.AllOwners(write.Slot).IndexOf(node);
+        return position >= 0 && AnswersTo(write)[position] is PeerReply.Stored stored ? stored.Counts : CopyCounts.No;
+    }
+
     /// <summary>Returns the answers of the other owners by their positions; null where there is none.</summary>
     public PeerReply?[] AnswersTo(in Replicated write)
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
@@ -83,10 +84,12 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         var needed = _cluster.Ring.QuorumsOf(slot).Reads;
+        var watch = parts.Replica.Holds.Watch(slot);
         if (
             needed > 2
             || !parts.Replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), _now, buffer, out var shown, out var digest)
             || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(_cluster, slot))
+            || (_cluster.HasOneOrder && parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, slot, key), watch) != HoldState.Free)
             || !MayAsk(needed, slot, needed < 2 ? key : Key.From(key.Span.ToArray()), wantsDigest: true, out var question)
         )
         {
@@ -101,9 +104,15 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
     /// <summary>
     /// Prepares a write, which may still fail in <see cref="EndAsync(Deadline?)"/>. The key is copied; the value must stay as it is until
     /// the batch has ended. Returns false if the key has to be written in another way. <paramref name="details"/>: only for a batch that
-    /// <see cref="IsRouted"/>.
+    /// <see cref="IsRouted"/>. <paramref name="order"/>: null for a write of this node's Redis clients.
     /// </summary>
-    public bool TryWrite(Key key, ReadOnlyMemory<byte> value, DateTimeOffset? expiresAt = null, WriteDetails? details = null)
+    public bool TryWrite(
+        Key key,
+        ReadOnlyMemory<byte> value,
+        DateTimeOffset? expiresAt = null,
+        WriteDetails? details = null,
+        WriteOrder? order = null
+    )
     {
         if (value.Length > Math.Min(ValueBytesMax, parts.Limits.ValueBytesMax) || !Takes(key, out var slot))
         {
@@ -118,9 +127,17 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         key = Key.From(key.Span.ToArray());
+        order ??= _cluster.RefusesWithoutMajority ? WriteOrder.Required : WriteOrder.Preferred;
         if (!_cluster.Owns(slot))
         {
-            return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt)) || Leave(false);
+            return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt), order.Value) || Leave(false);
+        }
+
+        var place = new StoreKey(StoreArea.Data, slot, key);
+        var notice = order != WriteOrder.None && PlainOrder.AppliesTo(_cluster, slot) ? _writes.NextNotice() : 0;
+        if (notice != 0 && parts.Replica.Holds.StateOf(place) != HoldState.Free)
+        {
+            return Leave(false);
         }
 
         // Writes that only this node stores end in another way than those that others store, too. And this node's copy counts as an answer
@@ -142,14 +159,14 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         var replacesAll = details?.Covers != Coverage.Seen;
         var replaces = replacesAll && policy == ConflictPolicy.Replace;
         var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, isDelete);
-        if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces, out var question))
+        if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces && notice == 0, out var question, notice))
         {
             return Leave(false);
         }
 
         var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null) { Details = details };
         _places.Add(_writes.Count);
-        _writes.Add(new StoreKey(StoreArea.Data, slot, key), write, replaces, question, hasOtherOwners: !isOnlyCopy);
+        _writes.Add(place, write, replaces, question, hasOtherOwners: !isOnlyCopy, order.Value, notice);
         return true;
     }
 
@@ -196,7 +213,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         var (question, digest) = _reads[read];
         if (_reads[read].Value is >= 0 and var value)
         {
-            if (_questions![value].Reply is not PeerReply.HeldValue shown)
+            if (_questions![value].Reply is not PeerReply.HeldValue { Hold: HoldState.Free } shown)
             {
                 return false;
             }
@@ -204,8 +221,16 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             digest = shown.Digest;
         }
 
-        return question == NoQuestion || _questions!.Confirms(question, digest);
+        return question == NoQuestion
+            || (_questions!.Confirms(question, digest) && _questions[question].Reply is PeerReply.HeldDigest { Hold: HoldState.Free });
     }
+
+    /// <summary>Returns the digest of the versions that a confirmed read has found.</summary>
+    public ulong VersionOf(int read) =>
+        _reads[read].Value == NoQuestion ? _reads[read].Digest : ((PeerReply.HeldValue)_questions![_reads[read].Value].Reply!).Digest;
+
+    /// <summary>True if the cluster orders plain requests with all others.</summary>
+    public bool HasOneOrder => parts.Cluster.Now.HasOneOrder;
 
     /// <summary>
     /// Returns true if the value of a read was awaited, by the order in which they joined, and what it is if the read is confirmed; null if
@@ -252,7 +277,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
         if (_writes.HaveOtherOwners)
         {
-            await _writes.EndAsync(cluster, _questions, deadline);
+            await _writes.EndAsync(cluster, _questions, Began, deadline);
         }
         else
         {
@@ -271,7 +296,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
 
     // Asks another owner for its digest or its last write, if `needed` owners have to know, this one included. Returns false if none is
     // likely to answer. The key is not copied.
-    private bool MayAsk(int needed, Slot slot, Key key, bool wantsDigest, out int number)
+    private bool MayAsk(int needed, Slot slot, Key key, bool wantsDigest, out int number, ulong notice = 0)
     {
         number = NoQuestion;
         if (needed < 2)
@@ -287,7 +312,11 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         }
 
         _questions ??= new BatchCalls(parts, _cluster, _questionsBefore);
-        number = _questions.Add(owner, slot, wantsDigest ? new PeerRequest.ReadDigest(key) : new PeerRequest.ReadLast(key));
+        number = _questions.Add(
+            owner,
+            slot,
+            wantsDigest ? new PeerRequest.ReadDigest(key) : new PeerRequest.ReadLast(key) { Notice = notice }
+        );
         return true;
     }
 
@@ -320,7 +349,7 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
         return AwaitsValues = true;
     }
 
-    private bool TryForward(Key key, Slot slot, Value value)
+    private bool TryForward(Key key, Slot slot, Value value, WriteOrder order)
     {
         var asked = _cluster!.RemovedOf(slot);
         if (IsRouted || !TryPick(slot, ref asked, _forwarded, out var owner))
@@ -328,10 +357,15 @@ internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordina
             return false;
         }
 
+        if (order == WriteOrder.Preferred && _cluster.HasOneOrder && OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0)
+        {
+            order = WriteOrder.Expected;
+        }
+
         _forwarded ??= new BatchCalls(parts, _cluster);
         _forwardedBytes += value.Bytes.Length;
         _places.Add(~_forwarded.Count);
-        _forwarded.Add(owner, slot, new PeerRequest.CoordinateWrite(key, value, PeerRequest.CoordinateWrite.Plain));
+        _forwarded.Add(owner, slot, new PeerRequest.CoordinateWrite(key, value, PeerRequest.CoordinateWrite.PlainIn(order)));
         return true;
     }
 

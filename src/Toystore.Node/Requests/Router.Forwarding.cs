@@ -26,6 +26,8 @@ internal sealed partial class Router
     {
         // Step 2 of a PUT (ARCHITECTURE.md): an owner coordinates it, this node if it is one.
         var slot = Slot.Of(key);
+        options =
+            options.IsOfRedis && snapshot.RefusesWithoutMajority ? options with { Order = WriteOrder.Required, Sloppy = false } : options;
         if (options.DependsOnValue)
         {
             // The atomic operation may have used up its time on finding that the owners are away.
@@ -35,6 +37,20 @@ internal sealed partial class Router
                 : atomic;
         }
 
+        var outcome = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
+        return outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : outcome;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<WriteOutcome?> WriteAtOwnerAsync(
+        ClusterSnapshot snapshot,
+        Slot slot,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline
+    )
+    {
         WriteOutcome? refused = null;
         if (snapshot.PositionOfSelf(slot) >= 0 && (coordinator.CanStore(value) || snapshot.Ring.AllOwners(slot).Length == 1))
         {
@@ -46,7 +62,7 @@ internal sealed partial class Router
         }
 
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
-        return await ForwardWriteAsync(snapshot, slot, key, value, options, deadline, refused);
+        return await ForwardInOrderAsync(snapshot, slot, key, value, options, deadline, refused);
     }
 
     private static bool MayCount(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
@@ -55,6 +71,10 @@ internal sealed partial class Router
 
     private static bool IsUnwritable(WriteOutcome? outcome) =>
         outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
+
+    // True if a coordinator has done nothing, and another one may do better.
+    private static bool MayTryAnother(WriteOutcome? outcome) =>
+        IsUnwritable(outcome) || (outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && outcome != Refusals.Held);
 
     // An owner that answers no reads, since the slot is only moving to it or away from it, can still coordinate them.
     private ValueTask<ReadOutcome> ReadAsync(
@@ -163,12 +183,12 @@ internal sealed partial class Router
                 new(key, value, options),
                 deadline
             );
-            if (outcome is null || (!IsUnwritable(outcome) && outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
+            if (!MayTryAnother(outcome))
             {
                 return outcome;
             }
 
-            refused = outcome;
+            refused = refused == Refusals.NoMajority ? refused : outcome;
             anyReached |= wasReached;
         }
 
@@ -210,12 +230,12 @@ internal sealed partial class Router
                 (outcome, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
             }
 
-            if (outcome is null || (!IsUnwritable(outcome) && outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
+            if (!MayTryAnother(outcome))
             {
                 return outcome;
             }
 
-            refused = outcome;
+            refused = refused == Refusals.NoMajority ? refused : outcome;
         }
 
         return refused ?? coordinator.Unwritable();

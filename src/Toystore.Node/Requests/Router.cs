@@ -55,14 +55,17 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
         try
         {
+            options = options.IsOrdered ? OptionsOfRedis(parts.Cluster.Now, key, options) : options;
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
             var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
             var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
-            var outcome = IsInDoubt
-                ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt) { IsTransient = true }
+            var outcome =
+                IsInDoubt
+                    ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt) { IsTransient = true }
+                : options.IsOrdered ? await ReadInOrderAsync(parts.Cluster.Now, key, options, deadline, cancellationToken)
                 : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
-            if (acceptsStale && outcome is ReadOutcome.Unavailable && !IsInDoubt)
+            if (acceptsStale && outcome is ReadOutcome.Unavailable && !IsInDoubt && (!options.IsOrdered || MayFallBack(key, outcome)))
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;

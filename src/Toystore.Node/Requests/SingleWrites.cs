@@ -26,6 +26,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         VersionVector seen,
         Coverage covers,
         WriteOptions options,
+        WriteOrder order,
         Deadline deadline
     )
     {
@@ -36,7 +37,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
             || Spans.Current is not null
             || (value is null ? covers == Coverage.Seen && options.Context is null : options.OmitsContext)
             || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
-            || options is not { W: null, RequestId: null, Sloppy: not false }
+            || options is not { W: null, RequestId: null, Sloppy: not false, Order: not WriteOrder.Required }
             || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
         )
         {
@@ -45,7 +46,15 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
 
         var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
         var batch = batches.Open(value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites, deadline)!;
-        if (batch.Requests.TryWrite(key, plain.Bytes, plain.ExpiresAt, new WriteDetails(plain.ContentType, seen, covers, value is null)))
+        if (
+            batch.Requests.TryWrite(
+                key,
+                plain.Bytes,
+                plain.ExpiresAt,
+                new WriteDetails(plain.ContentType, seen, covers, value is null),
+                order
+            )
+        )
         {
             return EndAsync(batch);
         }

@@ -26,14 +26,15 @@ internal static class WriteBack
         bool onlyStale,
         OwnerSet also = default,
         Shares shares = Shares.Leave,
-        IReadOnlyDictionary<int, ulong>? stamps = null
+        IReadOnlyDictionary<int, ulong>? stamps = null,
+        OrderedWrite? ordered = null
     )
     {
         var slot = Slot.Of(key);
         var self = cluster.PositionOfSelf(slot);
         var (owners, readable) = (cluster.Ring.AllOwners(slot).Length, cluster.Ring.Owners(slot).Length);
         var request = new PeerRequest.Store(key, read.Merged, parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false);
-        var gathering = new WriteGathering(parts, cluster, request, needed, deadline, shares);
+        var gathering = new WriteGathering(parts, cluster, request, needed, deadline, shares) { Ordered = ordered };
         for (var owner = 0; owner < owners; owner++)
         {
             var (holds, isStale) = owner < readable ? (read.HoldsMerged(owner), read.IsStale(owner)) : default;

@@ -25,6 +25,7 @@ internal sealed partial class WriteGathering
                 _fold.AddStandInAsked(owner);
             }
 
+            AddUnable(owner, isByDisk: false);
             _fold.AddUnreachable(owner);
             if (mayHold)
             {

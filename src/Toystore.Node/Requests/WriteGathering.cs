@@ -69,11 +69,12 @@ internal sealed partial class WriteGathering : Gathering
     public bool GoesOn { get; init; } = true;
 
     /// <summary>Counts an owner that holds the container already.</summary>
-    public void Holds(int owner)
+    public void Holds(int owner, CopyCounts verdict = CopyCounts.Yes)
     {
         lock (_lock)
         {
             _fold.AddStored(owner);
+            AddVerdict(owner, verdict);
         }
     }
 
@@ -97,8 +98,7 @@ internal sealed partial class WriteGathering : Gathering
 
         lock (_lock)
         {
-            var written = storing.Result;
-            AddWritten(owner, written, OwnProblem(written));
+            AddOwn(owner, storing.Result, isLast: false);
         }
     }
 
@@ -134,9 +134,9 @@ internal sealed partial class WriteGathering : Gathering
     /// </summary>
     public void SendAgain(int owner, PeerReply? answer)
     {
-        if (answer is PeerReply.Stored)
+        if (answer is PeerReply.Stored stored)
         {
-            Holds(owner);
+            Holds(owner, stored.Counts);
             return;
         }
 
@@ -180,17 +180,24 @@ internal sealed partial class WriteGathering : Gathering
         OwnerSet missed;
         lock (_lock)
         {
-            var state = _fold.State;
+            var state = Decide();
+            var isUnordered = _fold.State == WriteState.Done && LacksWitnesses;
+            if (isUnordered && state == WriteState.Done)
+            {
+                _parts.Counters.CountFallback();
+            }
+
             writing = new WriteResult(
                 state == WriteState.Pending ? WriteState.Unknown : state,
                 _fold.Stored,
                 _fold.StandIns,
                 _higher,
                 _refusal,
-                _detail ?? "no answer came in time"
+                _detail ?? (isUnordered ? Unordered : "no answer came in time")
             )
             {
                 TooLow = _tooLow,
+                IsUnordered = isUnordered,
                 Newer = _newer,
             };
             _isDecided = true;
@@ -227,7 +234,8 @@ internal sealed partial class WriteGathering : Gathering
     {
         lock (_lock)
         {
-            return (_expired || (GoesOn && _newer.IsThere)) && _fold.State == WriteState.Pending ? WriteState.Unknown : _fold.State;
+            var state = Decide();
+            return (_expired || (GoesOn && _newer.IsThere)) && state == WriteState.Pending ? WriteState.Unknown : state;
         }
     }
 
@@ -241,7 +249,7 @@ internal sealed partial class WriteGathering : Gathering
         var written = await storing;
         lock (_lock)
         {
-            AddWritten(owner, written, OwnProblem(written));
+            AddOwn(owner, written, isLast: false);
         }
 
         Signal();
@@ -275,7 +283,7 @@ internal sealed partial class WriteGathering : Gathering
             }
             else
             {
-                AddWritten(owner, written, OwnProblem(written));
+                AddOwn(owner, written, PlainOrder.IsLast(_request.Container, local.Result));
             }
         }
 
@@ -304,6 +312,7 @@ internal sealed partial class WriteGathering : Gathering
             return;
         }
 
+        request = Ordered is null ? request : request with { Notice = Ordered.NoticeAt(node) };
         var reply = refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);
         if (reply is PeerReply.Lost && !_deadline.HasPassed(_parts.Time))
         {
@@ -334,6 +343,7 @@ internal sealed partial class WriteGathering : Gathering
                 case PeerReply.Stored stored:
                     _fold.AddStored(owner);
                     _higher = stored.Higher > _higher ? stored.Higher : _higher;
+                    AddVerdict(owner, stored.Counts);
                     break;
                 case PeerReply.Refused refused:
                     AddWritten(owner, refused.Reason, $"{node}: {refused.Detail}");
@@ -427,6 +437,11 @@ internal sealed partial class WriteGathering : Gathering
 
     private void AddWritten(int owner, StoreWrite written, string detail)
     {
+        if (written is StoreWrite.Full or StoreWrite.ReadOnly)
+        {
+            AddUnable(owner, isByDisk: true);
+        }
+
         switch (written)
         {
             case StoreWrite.Done:
@@ -463,6 +478,9 @@ internal readonly record struct WriteResult(
 {
     /// <summary>The highest mark of the members that refused the container because of their mark; 0 if there are none.</summary>
     public HybridTime TooLow { get; init; }
+
+    /// <summary>True if W members hold a write that heeds holds, but too few of their copies count.</summary>
+    public bool IsUnordered { get; init; }
 
     /// <summary>A newer topology than the one that the container was sent under, if a member has shown one.</summary>
     public Newer Newer { get; init; }

@@ -1,6 +1,7 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using Toystore.Commands;
-using Toystore.Node.Routing;
+using Toystore.Core;
 
 namespace Toystore.Server.Resp;
 
@@ -8,6 +9,7 @@ namespace Toystore.Server.Resp;
 internal sealed partial class PlainRequests
 {
     private readonly List<(int At, Command Command, RespRequest Request)> _postponed = [];
+    private readonly Dictionary<Key, (Entry Entry, Task<Reply> Reply)> _readsAlone = []; // the last one of each key
 
     /// <summary>
     /// The reads whose replies are too large to wait here, each with its place in <see cref="Replies"/>. They have to run again when their
@@ -21,9 +23,10 @@ internal sealed partial class PlainRequests
         var anew = new Task<Reply>?[_entries.Count];
         for (var first = 0; first < _entries.Count; first = NextRequest(first))
         {
-            anew[first] = RunAlone(first, session);
+            anew[first] = _entries[first].Writes ? WriteAlone(_entries[first], session) : ReadAlone(first, session);
         }
 
+        _readsAlone.Clear();
         _replies.ResetWrittenCount();
         for (var index = 0; index < _entries.Count; )
         {
@@ -63,21 +66,66 @@ internal sealed partial class PlainRequests
     private int NextRequest(int first) =>
         _entries.FindIndex(first + 1, static entry => entry.IsFirst) is >= 0 and var next ? next : _entries.Count;
 
-    // Returns null if the batches have done the request.
-    private Task<Reply>? RunAlone(int first, RespSession session)
+    // Returns null if the batch has done the write.
+    private static Task<Reply>? WriteAlone(in Entry entry, RespSession session) =>
+        entry.Outcome switch
+        {
+            WriteOutcome.Done => null,
+            null => entry.Command.RunAsync(session, entry.Request).AsTask(),
+            var failure => Task.FromResult(Errors.Of(failure)),
+        };
+
+    // Returns null if the batches have done the read. A read that runs alone may find a newer value than a later one has found in its
+    // batch, so all later reads of its keys follow it.
+    private Task<Reply>? ReadAlone(int first, RespSession session)
     {
-        var (entry, keys) = (_entries[first], NextRequest(first) - first);
-        return _entries.FindIndex(first, keys, static key => !key.IsDone) < 0 ? null
-            : entry.IsCounted && _entries.Slice(first, keys) is var reads && reads.TrueForAll(static read => read.IsConfirmed)
-                ? CountAsync(reads, session.Keys)
-            : !entry.Writes ? ReadAsync(entry, session)
-            : ReferenceEquals(entry.Command, _mSet) ? WriteRestAsync(_entries.Slice(first, keys), session.Keys)
-            : entry.Outcome is { } outcome ? Task.FromResult(Errors.Of(outcome))
-            : entry.Command.RunAsync(session, entry.Request).AsTask();
+        var reads = CollectionsMarshal.AsSpan(_entries)[first..NextRequest(first)];
+        var (areDone, found) = (true, 0);
+        List<Task<Reply>>? earlier = null;
+        foreach (ref readonly var read in reads)
+        {
+            areDone &= read.IsDone;
+            found += read.HasValue ? 1 : 0;
+            if (_readsAlone.Count > 0 && _readsAlone.TryGetValue(read.Request.Key(read.Word), out var last))
+            {
+                if (ReferenceEquals(read.Command, _get) && ReferenceEquals(last.Entry.Command, _get))
+                {
+                    return read.IsConfirmed ? last.Reply : ShareAsync(last.Reply, session);
+                }
+
+                (earlier ??= []).Add(last.Reply);
+            }
+        }
+
+        if (earlier is null && (areDone || AreConfirmed(first)))
+        {
+            return areDone ? null : Task.FromResult<Reply>(new Reply.Integer(found));
+        }
+
+        var reading = ReadAsync(reads[0], session, after: Task.WhenAll(earlier ?? []));
+        foreach (ref readonly var read in reads)
+        {
+            _readsAlone[read.Request.Key(read.Word)] = (read, reading);
+        }
+
+        return reading;
     }
 
-    private static async Task<Reply> ReadAsync(Entry entry, RespSession session)
+    // Answers a GET with the reply to an earlier one, which began after both had arrived.
+    private static async Task<Reply> ShareAsync(Task<Reply> reading, RespSession session)
     {
+        var reply = await reading;
+        if (reply is Reply.Bulk or Reply.Null)
+        {
+            session.CountLookup(isFound: reply is Reply.Bulk);
+        }
+
+        return reply;
+    }
+
+    private static async Task<Reply> ReadAsync(Entry entry, RespSession session, Task after)
+    {
+        await after;
         var reply = await entry.Command.RunAsync(session, entry.Request);
         if (reply is Reply.Long many)
         {
@@ -85,23 +133,5 @@ internal sealed partial class PlainRequests
         }
 
         return RespConnection.IsLarge(reply) ? Reply.Later.Instance : reply;
-    }
-
-    // Writes only the keys of an MSET of which nothing is stored: another one may have been read and overwritten since. After a failure it
-    // writes none, since the time of the request may be up.
-    private static async Task<Reply> WriteRestAsync(List<Entry> pairs, SessionKeys keys)
-    {
-        var failure = pairs
-            .Select(static pair => pair.Outcome)
-            .FirstOrDefault(static outcome => outcome is not (null or WriteOutcome.Done));
-        return Errors.OfSeveral(await keys.EachAsync(pairs.Count, index => WriteAsync(pairs[index]))) ?? Reply.Ok;
-
-        async ValueTask<Reply> WriteAsync(Entry pair) =>
-            (pair.Outcome ?? failure) switch
-            {
-                null => await keys.SetAsync(pair.Request.Key(pair.Word), new Value(pair.Request.Take(pair.Word + 1))) ?? Reply.Ok,
-                WriteOutcome.Done => Reply.Ok,
-                var outcome => Errors.Of(outcome),
-            };
     }
 }

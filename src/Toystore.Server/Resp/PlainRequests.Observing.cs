@@ -22,7 +22,7 @@ internal sealed partial class PlainRequests
             {
                 isConfirmed = areDone || (entry.IsFirst ? AreConfirmed(index) : isConfirmed);
                 reads += isConfirmed ? 1 : 0;
-                if (isConfirmed && !entry.Command.Writes)
+                if (isConfirmed)
                 {
                     (lookups, hits) = (lookups + 1, hits + (entry.HasValue ? 1 : 0));
                 }

@@ -10,29 +10,24 @@ using Toystore.Storage;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The <c>GET</c>s, <c>MGET</c>s, <c>MSET</c>s and unconditional <c>SET</c>s that a client has sent together, which the node carries out as
-/// one step (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
+/// The <c>GET</c>, <c>MGET</c>, <c>EXISTS</c> and unconditional <c>SET</c> requests that a client has sent together, which the node runs in
+/// batches (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
 /// </summary>
 internal sealed partial class PlainRequests(CommandTable commands, TimeProvider time)
 {
     private const int CountMax = 128;
     private const int BytesMax = 64 * 1024; // of requests and replies
     private const int KeysMax = 256; // of one request
-    private const int DeletesMax = 64; // of one request; a connection has twice as many under way at most
 
     private readonly Command _get = commands.Find("get"u8)!;
     private readonly Command _set = commands.Find("set"u8)!;
     private readonly Command _setEx = commands.Find("setex"u8)!;
     private readonly Command _pSetEx = commands.Find("psetex"u8)!;
     private readonly Command _mGet = commands.Find("mget"u8)!;
-    private readonly Command _mSet = commands.Find("mset"u8)!;
     private readonly Command _exists = commands.Find("exists"u8)!;
-    private readonly Command _del = commands.Find("del"u8)!;
-    private readonly Command _unlink = commands.Find("unlink"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
-    private int _deletes; // keys that are read in order to delete them
     private PipelineLimit? _countedIn; // null unless the keys count as load
     private int _countedKeys;
     private int _requestBytes;
@@ -62,9 +57,6 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
                 4 when request.Is(0, "PSETEX"u8) => _pSetEx,
                 > 1 and <= KeysMax + 1 when request.Is(0, "MGET"u8) => _mGet,
                 > 1 and <= KeysMax + 1 when request.Is(0, "EXISTS"u8) => _exists,
-                > 1 and <= DeletesMax + 1 when request.Is(0, "DEL"u8) => _del,
-                > 1 and <= DeletesMax + 1 when request.Is(0, "UNLINK"u8) => _unlink,
-                > 1 and <= (2 * KeysMax) + 1 when request.Count % 2 == 1 && request.Is(0, "MSET"u8) => _mSet,
                 _ => null,
             };
 
@@ -75,9 +67,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     {
         Began = _entries.Count == 0 ? slow.Now : Began;
         var isAdded =
-            Counts(command) && command.Writes ? TryAddDeletes(batches, command, request, session)
-            : ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
-            : ReferenceEquals(command, _mSet) ? TryAddWrites(batches, request)
+            ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
             : command.Writes ? TryAddWrite(batches, command, request)
             : TryAddRead(batches, new Entry(request, command, 1, _replies.WrittenCount), session.Version);
         _requestBytes += isAdded ? request.Length : 0;
@@ -131,6 +121,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         try
         {
             await batches;
+            if (_secondReadsIn is not null)
+            {
+                await ReadAgainAsync(_secondReadsIn);
+            }
+
             var areDone = AreDone;
             Record(areDone, session.Stats);
             if (!areDone)
@@ -145,18 +140,12 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             _countedKeys = 0;
         }
 
-        if (_deletes > 0)
-        {
-            session.CountDeletes(-_deletes);
-            _deletes = 0;
-        }
-
         // Not only when the replies are sent: a client that does not read would keep the values of others in memory.
         _batches.ForEach(static batch => batch.Release());
         _batches.Clear();
     }
 
-    /// <summary>Returns the keys that the requests set or delete. They are valid until <see cref="Clear"/>.</summary>
+    /// <summary>Returns the keys that the requests set. They are valid until <see cref="Clear"/>.</summary>
     public List<Key> KeysWritten()
     {
         var keys = new List<Key>();
@@ -177,7 +166,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         var took = slow.TookSince(began);
         var entries = CollectionsMarshal.AsSpan(_entries);
         var left = entries.Length;
-        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _mSet, _exists, _del, _unlink])
+        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _exists])
         {
             var (keys, calls) = (0, 0);
             foreach (ref readonly var entry in left > 0 ? entries : [])
@@ -217,6 +206,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         _entries.Clear();
         _postponed.Clear();
+        _secondReadsIn = null;
         (_requestBytes, _awaitedBytes) = (0, 0);
         _replies.ResetWrittenCount();
     }
@@ -227,6 +217,23 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
     // Adds the entry of a key if its batch has taken it, and returns whether it has.
     private bool Note(SharedBatches.Batch batch, in Entry entry, bool isTaken)
+    {
+        if (!HoldIf(isTaken, batch))
+        {
+            return false;
+        }
+
+        if (entry.IsFirst)
+        {
+            (entry.Writes ? batch.Requests.Observer.Puts : batch.Requests.Observer.Gets).Skip();
+        }
+
+        _entries.Add(entry with { Batch = batch.Requests, Number = batch.Count++ });
+        return true;
+    }
+
+    // Holds a batch that has taken a key, and closes one that has stayed empty. Returns `isTaken`.
+    private bool HoldIf(bool isTaken, SharedBatches.Batch batch)
     {
         if (!isTaken)
         {
@@ -244,12 +251,6 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             _batches.Add(batch);
         }
 
-        if (entry.IsFirst)
-        {
-            (entry.Writes ? batch.Requests.Observer.Puts : batch.Requests.Observer.Gets).Skip();
-        }
-
-        _entries.Add(entry with { Batch = batch.Requests, Number = batch.Count++ });
         return true;
     }
 
@@ -292,6 +293,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         if (word == request.Count)
         {
+            if (request.Count > 2 && _entries[entries].Batch!.HasOneOrder)
+            {
+                _secondReadsIn = batches;
+            }
+
             if (counts)
             {
                 WriteCount(entries, version);
@@ -369,38 +375,6 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return true;
     }
 
-    // Adds the pairs of an MSET, unless a key is invalid or may be named twice: its first value must never show.
-    private bool TryAddWrites(DoorBatches batches, RespRequest request)
-    {
-        Span<int> hashes = stackalloc int[request.Count / 2];
-        for (var pair = 0; pair < hashes.Length; pair++)
-        {
-            if (!request.TryKeyInPlace((2 * pair) + 1, out var key) || hashes[..pair].Contains(hashes[pair] = SecretHash.Of(key.Span)))
-            {
-                return false;
-            }
-        }
-
-        for (var word = 1; word < request.Count; word += 2)
-        {
-            var entry = new Entry(request, _mSet, word, _replies.WrittenCount);
-            if (TryAddWrite(batches, entry, request[word + 1], expiry: null))
-            {
-                continue;
-            }
-
-            if (entry.IsFirst)
-            {
-                return false;
-            }
-
-            _entries.Add(entry); // the pairs before it cannot be taken back
-        }
-
-        WriteOk();
-        return true;
-    }
-
     private bool TryAddWrite(DoorBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
         entry.Request.TryKeyInPlace(entry.Word, out var key)
         && batches.Open(key, writes: true) is { } batch
@@ -415,7 +389,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     // One key of a request. Word: its index there. At: where its part of the reply begins.
     private readonly record struct Entry(RespRequest Request, Command Command, int Word, int At)
     {
-        public RequestBatch? Batch { get; init; } // null for a write that none has taken
+        public RequestBatch? Batch { get; init; }
 
         public int Number { get; init; } // in the batch
 
@@ -431,12 +405,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         public bool HasValue => Batch!.TryValueOf(Number, out var value) ? value is not null : Read == BatchRead.Found;
 
-        public bool IsConfirmed => Batch!.IsConfirmed(Number);
+        public bool MayHaveChanged { get; init; } // the second read has not found the same
 
-        // A value that is counted may have to be deleted yet, or be missing from the reply.
-        public bool IsDone =>
-            Writes
-                ? Outcome is WriteOutcome.Done
-                : IsConfirmed && !(IsCounted && (Command.Writes || Read == BatchRead.Awaited) && HasValue);
+        public bool IsConfirmed => !MayHaveChanged && Batch!.IsConfirmed(Number);
+
+        // A value that another node has sent is not in the count yet.
+        public bool IsDone => Writes ? Outcome is WriteOutcome.Done : IsConfirmed && !(IsCounted && Read == BatchRead.Awaited && HasValue);
     }
 }

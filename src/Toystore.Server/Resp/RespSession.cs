@@ -18,7 +18,6 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     private Dictionary<Key, Task<Reply>>? _watched;
     private IDisposable? _tokenUse;
     private Subscriptions? _subscriptions;
-    private int _deletes;
 
     /// <summary>The number of the connection, as <c>CLIENT ID</c> shows it.</summary>
     public long Id => id;
@@ -231,12 +230,6 @@ internal sealed class RespSession(long id, Caller first) : ClientState
             Close();
         }
     }
-
-    /// <summary>The number of keys that <see cref="PlainRequests"/> have begun to delete.</summary>
-    public int Deletes => Volatile.Read(ref _deletes);
-
-    /// <summary>Adds to <see cref="Deletes"/>, on any thread.</summary>
-    public void CountDeletes(int keys) => Interlocked.Add(ref _deletes, keys);
 
     /// <summary>Notes that writes up to the last request may have only this many copies; null stands for the cluster's W.</summary>
     public void NoteCopies(int? copies)

@@ -112,7 +112,11 @@ internal static class BatchMutations
             new(
                 "batch-writes-anywhere",
                 "A batch writes a key that has one copy at a node that does not own it.",
-                new Edit(Batch, "ToArray()); if (!_cluster.Owns(slot))", "ToArray()); if (!_cluster.Owns(slot) && !IsPlanted)")
+                new Edit(
+                    Batch,
+                    "WriteOrder.Preferred; if (!_cluster.Owns(slot))",
+                    "WriteOrder.Preferred; if (!_cluster.Owns(slot) && !IsPlanted)"
+                )
             ),
             new(
                 "batch-lost-is-not-done",

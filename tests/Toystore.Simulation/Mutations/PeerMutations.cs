@@ -26,11 +26,7 @@ internal static class PeerMutations
         new(
             "higher-dot-lost",
             "An owner's word that it holds a higher dot is lost on the way.",
-            new Edit(
-                Replies,
-                "new LastWrite(from.Dot(), from.Bool());",
-                "new LastWrite(from.Dot() is var dot && IsPlanted ? default : dot, from.Bool());"
-            )
+            new Edit(Replies, "to.Dot(Dot);", "to.Dot(IsPlanted ? default : Dot);")
         ),
         new(
             "late-request-carried-out",
@@ -40,12 +36,12 @@ internal static class PeerMutations
         new(
             "unknowing-lost",
             "An owner's word that it does not know is lost on the way.",
+            new Edit(Replies, "return new Held(from.Container(), unknowing)", "return new Held(from.Container(), unknowing && !IsPlanted)"),
             new Edit(
                 Replies,
-                "return new Held(from.Container(), unknowing);",
-                "return new Held(from.Container(), unknowing && !IsPlanted);"
-            ),
-            new Edit(Replies, "new HeldDigest(from.U64(), from.Bool());", "new HeldDigest(from.U64(), from.Bool() && !IsPlanted);")
+                "new HeldDigest(from.U64(), ReadWithHold(ref from, out var hold))",
+                "new HeldDigest(from.U64(), ReadWithHold(ref from, out var hold) && !IsPlanted)"
+            )
         ),
         new(
             "late-answer-taken-for-another",

@@ -230,6 +230,18 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.SentinelClient"/>.</summary>
     SentinelClient = 35,
 
+    /// <summary><see cref="PeerRequest.ReadLast"/> with a notice.</summary>
+    ReadLastInOrder = 40,
+
+    /// <summary><see cref="PeerRequest.Store"/> with a notice.</summary>
+    StoreInOrder = 41,
+
+    /// <summary><see cref="PeerRequest.StorePlain"/> with a notice.</summary>
+    StorePlainInOrder = 42,
+
+    /// <summary><see cref="PeerRequest.Withdraw"/>.</summary>
+    Withdraw = 43,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -334,6 +346,12 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Watch"/>.</summary>
     TellWatch = 98,
+
+    /// <summary><see cref="PeerReply.Stored"/> of a copy that may not count.</summary>
+    StoredInDoubt = 104,
+
+    /// <summary><see cref="PeerReply.LastWrite"/> with a digest and a mark.</summary>
+    LastWriteInOrder = 105,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

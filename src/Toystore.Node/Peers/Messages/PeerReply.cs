@@ -5,6 +5,7 @@ using Toystore.Core.Agreement;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Storage;
 
 namespace Toystore.Node.Peers.Messages;
@@ -35,8 +36,24 @@ internal abstract partial record PeerReply
     /// <summary>Writes the payload.</summary>
     internal abstract void Write(FrameWriter to);
 
+    /// <summary>An answer about an owner's copy of a key.</summary>
+    internal abstract record OfCopy : PeerReply
+    {
+        /// <summary>The key's state among the owner's holds while the copy was read. Always free below level 7.</summary>
+        public HoldState Hold { get; init; }
+
+        private protected void WriteWithHold(FrameWriter to, bool flag) => to.U8((byte)((flag ? 1 : 0) | ((int)Hold << 1)));
+
+        private protected static bool ReadWithHold(ref ByteReader from, out HoldState hold)
+        {
+            var both = from.U8(max: ((int)HoldState.Unsure << 1) | 1);
+            hold = (HoldState)(both >> 1);
+            return (both & 1) != 0;
+        }
+    }
+
     /// <summary>The container that an owner holds of a key. <paramref name="Unknowing"/>: its disk may have lost some of it.</summary>
-    public sealed record Held(Container Container, bool Unknowing) : PeerReply
+    public sealed record Held(Container Container, bool Unknowing) : OfCopy
     {
         internal override FrameType Type => FrameType.Held;
 
@@ -46,19 +63,19 @@ internal abstract partial record PeerReply
 
         internal override void Write(FrameWriter to)
         {
-            to.Bool(Unknowing);
+            WriteWithHold(to, Unknowing);
             to.Container(Container);
         }
 
         internal static PeerReply Parse(ref ByteReader from)
         {
-            var unknowing = from.Bool();
-            return new Held(from.Container(), unknowing);
+            var unknowing = ReadWithHold(ref from, out var hold);
+            return new Held(from.Container(), unknowing) { Hold = hold };
         }
     }
 
     /// <summary>The digest of what an owner holds.</summary>
-    public sealed record HeldDigest(ulong Digest, bool Unknowing) : PeerReply
+    public sealed record HeldDigest(ulong Digest, bool Unknowing) : OfCopy
     {
         internal override FrameType Type => FrameType.HeldDigest;
 
@@ -67,16 +84,17 @@ internal abstract partial record PeerReply
         internal override void Write(FrameWriter to)
         {
             to.U64(Digest);
-            to.Bool(Unknowing);
+            WriteWithHold(to, Unknowing);
         }
 
-        internal static PeerReply Parse(ref ByteReader from) => new HeldDigest(from.U64(), from.Bool());
+        internal static PeerReply Parse(ref ByteReader from) =>
+            new HeldDigest(from.U64(), ReadWithHold(ref from, out var hold)) { Hold = hold };
     }
 
     /// <summary>
     /// The value that an owner shows where the last write wins; null if it shows none. <paramref name="Digest"/>: of all that it holds.
     /// </summary>
-    public sealed record HeldValue(ulong Digest, ReadOnlyMemory<byte>? Value) : PeerReply
+    public sealed record HeldValue(ulong Digest, ReadOnlyMemory<byte>? Value) : OfCopy
     {
         internal override FrameType Type => FrameType.HeldValue;
 
@@ -85,7 +103,7 @@ internal abstract partial record PeerReply
         internal override void Write(FrameWriter to)
         {
             to.U64(Digest);
-            to.Bool(Value is not null);
+            WriteWithHold(to, Value is not null);
             if (Value is { } value)
             {
                 to.Bytes(value.Span);
@@ -95,7 +113,8 @@ internal abstract partial record PeerReply
         internal static PeerReply Parse(ref ByteReader from)
         {
             var digest = from.U64();
-            return new HeldValue(digest, from.Bool() ? from.Bytes() : default(ReadOnlyMemory<byte>?));
+            var hasValue = ReadWithHold(ref from, out var hold);
+            return new HeldValue(digest, hasValue ? from.Bytes() : default(ReadOnlyMemory<byte>?)) { Hold = hold };
         }
     }
 
@@ -103,19 +122,39 @@ internal abstract partial record PeerReply
     /// The highest dot among the live values that an owner holds, deletes included; none if it holds nothing. <paramref name="Unknowing"/>:
     /// its disk may have lost some of it.
     /// </summary>
-    public sealed record LastWrite(Dot Dot, bool Unknowing) : PeerReply
+    public sealed record LastWrite(Dot Dot, bool Unknowing) : OfCopy
     {
-        internal override FrameType Type => FrameType.LastWrite;
+        /// <summary>The digest of the copy, if the question had a notice; otherwise 0.</summary>
+        public ulong Digest { get; init; }
 
-        internal override long PayloadBound => Small;
+        /// <summary>The owner's mark, which the new dot has to exceed, if the question had a notice; otherwise 0.</summary>
+        public HybridTime Mark { get; init; }
+
+        internal override FrameType Type => Digest == 0 && Mark == default ? FrameType.LastWrite : FrameType.LastWriteInOrder;
+
+        internal override long PayloadBound => Small + 16;
 
         internal override void Write(FrameWriter to)
         {
             to.Dot(Dot);
-            to.Bool(Unknowing);
+            WriteWithHold(to, Unknowing);
+            if (Type == FrameType.LastWriteInOrder)
+            {
+                to.U64(Digest);
+                to.U64(Mark.Value);
+            }
         }
 
-        internal static PeerReply Parse(ref ByteReader from) => new LastWrite(from.Dot(), from.Bool());
+        internal static PeerReply Parse(ref ByteReader from) =>
+            new LastWrite(from.Dot(), ReadWithHold(ref from, out var hold)) { Hold = hold };
+
+        internal static PeerReply ParseInOrder(ref ByteReader from) =>
+            new LastWrite(from.Dot(), ReadWithHold(ref from, out var hold))
+            {
+                Hold = hold,
+                Digest = from.U64(),
+                Mark = new HybridTime(from.U64()),
+            };
     }
 
     /// <summary>
@@ -125,12 +164,38 @@ internal abstract partial record PeerReply
     public sealed record Stored(HybridTime Higher) : PeerReply
     {
         private static readonly Stored NothingHigher = new(default(HybridTime));
+        private static readonly Stored IfPrompt = NothingHigher with { Counts = CopyCounts.IfPrompt };
+        private static readonly Stored Uncounted = NothingHigher with { Counts = CopyCounts.No };
 
-        internal override FrameType Type => FrameType.Stored;
+        /// <summary>The owner's verdict on its copy, if the request had a notice. Such a request does not ask for a higher dot.</summary>
+        public CopyCounts Counts { get; private init; }
+
+        /// <summary>Returns the answer with a verdict.</summary>
+        public static Stored Of(CopyCounts counts) =>
+            counts switch
+            {
+                CopyCounts.Yes => NothingHigher,
+                CopyCounts.IfPrompt => IfPrompt,
+                _ => Uncounted,
+            };
+
+        internal override FrameType Type => Counts == CopyCounts.Yes ? FrameType.Stored : FrameType.StoredInDoubt;
 
         internal override long PayloadBound => Small;
 
-        internal override void Write(FrameWriter to) => to.U64(Higher.Value);
+        internal override void Write(FrameWriter to)
+        {
+            if (Counts == CopyCounts.Yes)
+            {
+                to.U64(Higher.Value);
+            }
+            else
+            {
+                to.Bool(Counts == CopyCounts.IfPrompt);
+            }
+        }
+
+        internal static PeerReply ParseInDoubt(ref ByteReader from) => from.Bool() ? IfPrompt : Uncounted;
 
         internal static PeerReply Parse(ref ByteReader from) =>
             from.U64() is var higher && higher == 0 ? NothingHigher : new Stored(new HybridTime(higher));
@@ -641,6 +706,19 @@ internal abstract partial record PeerReply
             return null;
         }
     }
+}
+
+/// <summary>An owner's verdict on whether a plain write that it has stored is ordered with the rounds that it took part in.</summary>
+internal enum CopyCounts : byte
+{
+    /// <summary>The write's notice has stood until now, or no round has held a key of the slot here.</summary>
+    Yes,
+
+    /// <summary>The key is free, and has no higher dot. A hold can expire, so this counts only within one request timeout.</summary>
+    IfPrompt,
+
+    /// <summary>A round may have missed the write.</summary>
+    No,
 }
 
 /// <summary>A key and what is known of it, without the values' bytes.</summary>

@@ -45,6 +45,21 @@ internal abstract partial record PeerRequest
     /// <summary>Writes the payload.</summary>
     internal virtual void Write(FrameWriter to) { }
 
+    private static void WriteNotice(FrameWriter to, ulong notice)
+    {
+        if (notice != 0)
+        {
+            to.U64(notice);
+        }
+    }
+
+    private static ulong ReadNotice(ref ByteReader from)
+    {
+        var notice = from.U64();
+        from.Require(notice != 0);
+        return notice;
+    }
+
     /// <summary>A request that begins with a key, and mostly consists of it.</summary>
     internal abstract record OfKey(Key Key) : PeerRequest
     {
@@ -92,11 +107,36 @@ internal abstract partial record PeerRequest
     /// </summary>
     public sealed record ReadLast(Key Key) : OfKey(Key)
     {
-        internal override FrameType Type => FrameType.ReadLast;
+        /// <summary>The name of the notice that the question leaves, unless the key is held; 0 for none.</summary>
+        public ulong Notice { get; init; }
+
+        internal override FrameType Type => Notice == 0 ? FrameType.ReadLast : FrameType.ReadLastInOrder;
 
         internal override string SpanName => "replica.read";
 
+        internal override void Write(FrameWriter to)
+        {
+            to.Key(Key);
+            WriteNotice(to, Notice);
+        }
+
         internal static PeerRequest Parse(ref ByteReader from) => new ReadLast(from.Key());
+
+        internal static PeerRequest ParseInOrder(ref ByteReader from) => new ReadLast(from.Key()) { Notice = ReadNotice(ref from) };
+    }
+
+    /// <summary>Ends the notice that a <see cref="ReadLast"/> has left. Answered by <see cref="PeerReply.Here"/>.</summary>
+    public sealed record Withdraw(Key Key, ulong Notice) : OfKey(Key)
+    {
+        internal override FrameType Type => FrameType.Withdraw;
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Key(Key);
+            to.U64(Notice);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from) => new Withdraw(from.Key(), from.U64());
     }
 
     /// <summary>
@@ -139,7 +179,12 @@ internal abstract partial record PeerRequest
         /// <summary>True if it may only come next: refused where somebody has written a value that the container has not seen.</summary>
         public bool IsNext { get; init; }
 
-        internal override FrameType Type => FrameType.Store;
+        /// <summary>
+        /// The name of the notice that the write ends, if the receiver has it. Unless it is 0, the answer says whether the copy counts.
+        /// </summary>
+        public ulong Notice { get; init; }
+
+        internal override FrameType Type => Notice == 0 ? FrameType.Store : FrameType.StoreInOrder;
 
         internal override long PayloadBound => Key.Length + 40 + (long)ContainerCodec.SizeOf(Container);
 
@@ -179,7 +224,10 @@ internal abstract partial record PeerRequest
             }
 
             to.Container(Container);
+            WriteNotice(to, Notice);
         }
+
+        internal static PeerRequest ParseInOrder(ref ByteReader from) => (Store)Parse(ref from) with { Notice = ReadNotice(ref from) };
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
@@ -226,13 +274,16 @@ internal abstract partial record PeerRequest
     /// </summary>
     public sealed record StorePlain(Key Key, ReadOnlyMemory<byte> Container, Durability Durability) : OfKey(Key)
     {
-        internal override FrameType Type => FrameType.StorePlain;
+        /// <inheritdoc cref="Store.Notice"/>
+        public ulong Notice { get; init; }
+
+        internal override FrameType Type => Notice == 0 ? FrameType.StorePlain : FrameType.StorePlainInOrder;
 
         internal override long PayloadBound => Key.Length + Container.Length;
 
         internal override string SpanName => "replica.write";
 
-        /// <summary>Returns the same request in the general form; null if the bytes are not a container with one version.</summary>
+        /// <summary>Returns the general form, without the notice; null if the bytes are not a container with one version.</summary>
         public Store? ToStore() =>
             ContainerCodec.TryRead(Container, out var container, out var length)
             && length == Container.Length
@@ -245,7 +296,11 @@ internal abstract partial record PeerRequest
             to.Key(Key);
             to.Bytes(Container.Span);
             to.U8((byte)Durability);
+            WriteNotice(to, Notice);
         }
+
+        internal static PeerRequest ParseInOrder(ref ByteReader from) =>
+            new StorePlain(from.Key(), from.Bytes(), (Durability)from.U8((int)Durability.Os)) { Notice = ReadNotice(ref from) };
 
         internal static PeerRequest Parse(ref ByteReader from) =>
             new StorePlain(from.Key(), from.Bytes(), (Durability)from.U8((int)Durability.Os));
@@ -301,6 +356,9 @@ internal abstract partial record PeerRequest
                             or FrameType.ReadContainer
                             or FrameType.ReadDigest
                             or FrameType.ReadLast
+                            or FrameType.ReadLastInOrder
+                            or FrameType.StorePlainInOrder
+                            or FrameType.Withdraw
                             or FrameType.Store
                             or FrameType.StorePlain
                             or FrameType.StoreTogether
@@ -345,8 +403,20 @@ internal abstract partial record PeerRequest
         /// <summary>The options of writes that may be carried out together, where the last write wins.</summary>
         public static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins };
 
+        private static readonly WriteOptions PlainExpected = Plain with { Order = WriteOrder.Expected };
+        private static readonly WriteOptions PlainRequired = Plain with { Order = WriteOrder.Required };
+
+        /// <summary>Returns <see cref="Plain"/> with an order, if batches have that order.</summary>
+        public static WriteOptions PlainIn(WriteOrder order) =>
+            order switch
+            {
+                WriteOrder.Expected => PlainExpected,
+                WriteOrder.Required => PlainRequired,
+                _ => Plain,
+            };
+
         /// <summary>True if the write may be carried out together with others.</summary>
-        public bool IsPlain => Options == Plain && Value is { ContentType: null, ContentEncoding: null };
+        public bool IsPlain => Options == PlainIn(Options.Order) && Value is { ContentType: null, ContentEncoding: null };
 
         internal override FrameType Type => FrameType.CoordinateWrite;
 
@@ -373,7 +443,7 @@ internal abstract partial record PeerRequest
                 OutcomeCodec.Write(to, value);
             }
 
-            to.Bool(Options.Update is not null);
+            to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1)));
             if (Options.Update is { } update)
             {
                 UpdateCodec.Write(to, update);
@@ -385,7 +455,9 @@ internal abstract partial record PeerRequest
             var key = from.Key();
             var options = OutcomeCodec.WriteOptions(ref from);
             Value? value = from.Bool() ? OutcomeCodec.Value(ref from) : null;
-            return new CoordinateWrite(key, value, from.Bool() ? options with { Update = UpdateCodec.Read(ref from) } : options);
+            var flags = from.U8(max: ((int)WriteOrder.None << 1) | 1);
+            options = flags > 1 ? options with { Order = (WriteOrder)(flags >> 1) } : options;
+            return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options);
         }
     }
 

@@ -26,6 +26,15 @@ internal static class Refusals
         "An interrupted transaction has used the key's slot, and another slot whose owners cannot be reached; nothing was done. Try again when more nodes are up."
     );
 
+    /// <summary>The refusal of a plain request whose key a round holds. The request has to go to the leader.</summary>
+    public static readonly WriteOutcome.NotDone Held = Transient("An atomic operation is using the key; nothing was done.");
+
+    /// <summary>The refusal of a plain write that cannot be ordered, and may not fall back.</summary>
+    public static readonly WriteOutcome.NotDone NoMajority = new(
+        NotDoneReason.Unavailable,
+        "Too few owners of the key have answered; nothing was written. Try again when more nodes are up."
+    );
+
     /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
     public static readonly WriteOutcome.NotDone LateWrite = Transient(
         "The owner that coordinated it could not begin in time; nothing was written."
@@ -62,6 +71,7 @@ internal static class Refusals
         Stopped,
         OwnersChanged,
         NoLeader,
+        Held,
         LateWrite,
         LateRequest,
         OwnersOverloaded,

@@ -111,16 +111,28 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Requests_of_several_keys_join_the_batch_and_count_once()
+    public async Task Reads_of_several_keys_join_the_batch_and_count_once()
     {
         await using var client = _server.Connect();
         _store.Asked.Clear();
-        await client.SendAsync("SET a 1\r\nMSET b 2 c 3\r\nMGET k nothing k\r\nSET d 4\r\n");
-        Assert.Equal(["+OK", "+OK", "[0 $-1 0]", "+OK"], await RepliesAsync(client, 4));
-        Assert.Equal(["a", "b", "c", "d"], Assert.Single(KeysByBatch()));
+        await client.SendAsync("SET a 1\r\nEXISTS k none k\r\nMGET k nothing k\r\nSET d 4\r\n");
+        Assert.Equal(["+OK", ":2", "[0 $-1 0]", "+OK"], await RepliesAsync(client, 4));
+        Assert.Equal(["a", "d"], Assert.Single(KeysByBatch()));
         var statistics = await client.AskAsync("INFO commandstats");
-        Assert.Contains("cmdstat_mset:calls=1,", statistics, StringComparison.Ordinal);
+        Assert.Contains("cmdstat_exists:calls=1,", statistics, StringComparison.Ordinal);
         Assert.Contains("cmdstat_mget:calls=1,", statistics, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("MGET a k", "[new 0]")]
+    [InlineData("EXISTS a k", ":2")]
+    public async Task A_read_of_several_keys_notices_a_change_and_later_reads_do_not_go_back(string request, string reply)
+    {
+        _store.HoldWrites();
+        await InOneRoundAsync("SET a new");
+        var clients = await InOneRoundAsync($"{request}\r\nGET a\r\nGET a\r\nSET b 1"); // the second read follows this write
+        _loop.Run(() => _store.ReleaseWrites());
+        Assert.Equal([reply, "new", "new", "+OK"], await RepliesAsync(clients[0], 4));
     }
 
     [Theory]
@@ -145,14 +157,14 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deletes_of_a_round_reach_the_store_as_one_and_only_for_keys_with_a_value()
+    public async Task Deletes_reach_the_store_only_for_keys_with_a_value()
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync("MSET a 1 b 2 c 3"));
         _store.Asked.Clear();
         var clients = await InOneRoundAsync("DEL a none a b\r\nEXISTS k none2 k\r\nDEL none3", "UNLINK c");
         Assert.Equal([":2", ":2", ":0", ":1"], [.. await RepliesAsync(clients[0], 3), await clients[1].ReplyAsync()]);
-        Assert.Equal(["a", "b", "c"], Assert.Single(KeysByBatch()));
+        Assert.Equal(["a", "b", "c"], KeysByBatch().SelectMany(keys => keys).Order());
     }
 
     [Theory]

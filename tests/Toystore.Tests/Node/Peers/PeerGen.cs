@@ -264,6 +264,9 @@ internal static class PeerGen
         ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadDigest(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
+        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.ReadLast(key) { Notice = notice }),
+        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.Withdraw(key, notice)),
+        Gen.Select(PlainStores, Gen.ULong, (store, notice) => (PeerRequest)((PeerRequest.StorePlain)store with { Notice = notice })),
         PlainStores,
         Gen.Select(Key, Containers, Gen.Enum<Durability>(), (key, container, durability) =>
             (PeerRequest)new PeerRequest.Store(key, container, durability, TellHigher: false, Completes: false)
@@ -276,6 +279,16 @@ internal static class PeerGen
         ),
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
+        Gen.Enum<CopyCounts>().Select(counts => (PeerReply)PeerReply.Stored.Of(counts)),
+        Gen.Select(Gen.ULong, Gen.ULong, Gen.Bool, Gen.Enum<Toystore.Core.Voting.HoldState>(), (digest, mark, unknowing, hold) =>
+            (PeerReply)
+                new PeerReply.LastWrite(default, unknowing)
+                {
+                    Digest = digest,
+                    Mark = new HybridTime(mark),
+                    Hold = hold,
+                }
+        ),
         Gen.Const<PeerReply>(PeerReply.Overloaded.Instance),
         Text.Select(detail => (PeerReply)new PeerReply.Failed(detail))
     );
@@ -363,6 +376,13 @@ internal static class PeerGen
         Gen.Byte.Select(number => (PeerRequest)new PeerRequest.SentinelClient($"::ffff:10.0.0.{number}", $"n{number:x}")),
         Gen.Select(Gen.UShort, Span, Text, (entries, last, user) => (PeerRequest)new PeerRequest.AskAccess(entries, last, user)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadKept(key)),
+        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.Withdraw(key, notice)),
+        Gen.Select(Key, Containers, Gen.ULong, (key, container, notice) =>
+            (PeerRequest)new PeerRequest.Store(key, container, Durability.Os, TellHigher: false, Completes: false) { Notice = notice }
+        ),
+        Gen.Select(Key, WriteOptions, Gen.Enum<WriteOrder>(), (key, options, order) =>
+            (PeerRequest)new PeerRequest.CoordinateWrite(key, null, options with { Order = order })
+        ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
         Gen.Select(Gen.Int, Gen.Long, Gen.Byte, (hints, bytes, share) => (PeerRequest)new PeerRequest.AskRoom(hints, bytes, share))
     );

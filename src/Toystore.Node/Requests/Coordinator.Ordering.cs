@@ -1,0 +1,83 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>Orders a single last-write-wins write with the rounds of its slot (<see cref="PlainOrder"/>).</summary>
+internal sealed partial class Coordinator
+{
+    // Each question takes half of the remaining time. An owner that has let this many calls time out counts as out of reach.
+    private const int QuestionsMax = 3;
+
+    // True if a last write has to leave notices. Without a majority, a write that would not ask for the last dot does not begin to.
+    private bool LeavesNotices(in CoordinatedWrite request)
+    {
+        var asksAnyway = !request.Replaces && (request.Quorums.Copies > 1 || request.Cluster.Owns(request.Slot));
+        return asksAnyway || request.Options.Order != WriteOrder.Preferred || parts.ReachesMajority(request.Cluster, request.Slot);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<WriteOutcome?> WriteInOrderAsync(CoordinatedWrite request, VersionVector seen)
+    {
+        var (cluster, options, place) = (request.Cluster, request.Options, new StoreKey(StoreArea.Data, request.Slot, request.Key));
+        if (parts.IsHeldHere(cluster, place))
+        {
+            return Refusals.Held;
+        }
+
+        for (var question = 1; ; question++)
+        {
+            var ordered = new OrderedWrite(parts, cluster, place, parts.Time.GetTimestamp())
+            {
+                Order = options.Order,
+                Notice = parts.Replica.Holds.NewName(),
+                W = options.W,
+            };
+            var needed = AskedBefore(request.Quorums, options.W);
+            var last = await new LastWriteQuestion(parts, cluster, request.Key, needed, request.Deadline) { Write = ordered }.AskAsync();
+            if (last.Notices == NoticeState.Left)
+            {
+                var outcome = await WriteAboveAsync(request with { Ordered = ordered }, seen, last.Last);
+                ordered.Withdraw(ordered.IsSent ? default : ordered.Noticed);
+                return outcome;
+            }
+
+            if (await IsOvertakenAsync(last.Newer, request.Deadline))
+            {
+                return null;
+            }
+
+            if (last.Notices == NoticeState.Held)
+            {
+                return Refusals.Held;
+            }
+
+            // A small W says that the write is not to wait for a majority.
+            var lacksMajority = last.Notices == NoticeState.NoMajority || request.Needed.Most < request.Quorums.Covering;
+            if (lacksMajority && options.Order == WriteOrder.Preferred)
+            {
+                parts.Counters.CountFallback();
+                return await WriteAboveAsync(request with { MayBeOutdone = !request.Replaces }, seen, last.Last);
+            }
+
+            if (lacksMajority || question == QuestionsMax)
+            {
+                return !lacksMajority && last.Notices == NoticeState.Overloaded ? Refusals.OwnersOverloaded : Refusals.NoMajority;
+            }
+
+            if (request.Deadline.HasPassed(parts.Time))
+            {
+                return Refusals.LateWrite;
+            }
+        }
+    }
+
+    private ValueTask<WriteOutcome?> WriteAboveAsync(in CoordinatedWrite request, VersionVector seen, Dot last) =>
+        request.Replaces
+            ? ReplaceAsync(request, seen, last)
+            : SpreadAsync(request, new ClientWrite(request.Value, seen, Coverage.All, request.Options.RequestId, default) { Last = last });
+}

@@ -1,0 +1,87 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>A single plain write, or the write-back of a read, that heeds holds (<see cref="PlainOrder"/>), with its notices.</summary>
+/// <param name="parts">The parts of the coordinator.</param>
+/// <param name="cluster">The topology under which the notices are left.</param>
+/// <param name="place">The key.</param>
+/// <param name="began">The timestamp before the first owner was asked.</param>
+internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot cluster, StoreKey place, long began)
+{
+    /// <summary>The conditions under which the write may fall back.</summary>
+    public required WriteOrder Order { get; init; }
+
+    /// <summary>The name of its notices.</summary>
+    public ulong Notice { get; init; } = PlainOrder.NoNotice;
+
+    /// <summary>The W that the client has asked for; null for the cluster's.</summary>
+    public int? W { get; init; }
+
+    /// <summary>
+    /// The owners whose notices may count. An answer that came too late for the write's dot may have had a higher one, so its owner is not
+    /// among them.
+    /// </summary>
+    public OwnerSet Noticed { get; set; }
+
+    /// <summary>The function that gives an owner's verdict on the write's try in a batch; null if there was no such try.</summary>
+    public Func<NodeId, CopyCounts>? FirstVerdictOf { get; init; }
+
+    /// <summary>True once the write is on its way to the owners, where it ends its notices.</summary>
+    public bool IsSent { get; set; }
+
+    /// <inheritdoc cref="PlainOrder.IsPrompt"/>
+    public bool IsPrompt => parts.IsPrompt(began);
+
+    private HoldWatch Watch { get; } = parts.Replica.Holds.Watch(place.Slot);
+
+    /// <summary>Returns the number of copies that have to count.</summary>
+    public int WitnessesUnder(ClusterSnapshot current) =>
+        Math.Min(PlainOrder.Witnesses(current.Ring.QuorumsOf(place.Slot)), W ?? Quorums.CopiesMax);
+
+    /// <summary>Returns the notice to send with the write to an owner.</summary>
+    public ulong NoticeAt(NodeId owner)
+    {
+        var position = cluster.Ring.Owners(place.Slot).IndexOf(owner);
+        return position >= 0 && Noticed.Has(position) ? Notice : PlainOrder.NoNotice;
+    }
+
+    /// <summary>True if the copy of an owner that has given this verdict counts.</summary>
+    public bool Counts(NodeId owner, CopyCounts verdict) => verdict.IsEnough(IsPrompt) || FirstVerdictOf?.Invoke(owner) == CopyCounts.Yes;
+
+    /// <summary>Ends this node's notice, and returns the verdict on its copy. See <see cref="PlainOrder.Judge"/>.</summary>
+    public CopyCounts JudgeHere(bool isLast) => parts.Replica.Holds.Judge(place, NoticeAt(cluster.Self), Watch, isLast);
+
+    /// <summary>Withdraws the notices at some owners, and does not wait for their answers.</summary>
+    public void Withdraw(OwnerSet positions)
+    {
+        var owners = cluster.Ring.Owners(place.Slot);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (positions.Has(position))
+            {
+                _ = WithdrawAsync(owners[position]);
+            }
+        }
+    }
+
+    private async Unawaited WithdrawAsync(NodeId owner)
+    {
+        if (owner == cluster.Self)
+        {
+            parts.Replica.Holds.EndNotice(place, Notice);
+            return;
+        }
+
+        var (request, deadline) = (new PeerRequest.Withdraw(place.Key, Notice), Deadline.After(parts.Limits.Timeout, parts.Time));
+        await parts.Peers.CallAsync(owner, cluster.EpochOf(place.Slot), request, deadline, CancellationToken.None);
+    }
+}

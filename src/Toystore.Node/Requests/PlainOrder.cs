@@ -1,0 +1,88 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// The rules that order plain reads and writes with rounds, for batches and single requests alike (docs/protocols/holds.md).
+/// </summary>
+/// <remarks>
+/// A round holds its keys at a quorum of the owners, so every plain request meets one of them. A read that finds the key held goes to the
+/// leader. A write first leaves a notice with its question, and rounds wait for that. If the key is held already, the write has no dot yet,
+/// and goes to the leader too. Only a request without a majority ignores holds: it falls back.
+/// </remarks>
+internal static class PlainOrder
+{
+    /// <summary>The notice of a store that has left none. Names of real notices are odd.</summary>
+    public const ulong NoNotice = 2;
+
+    /// <summary>True if plain requests of a slot heed holds.</summary>
+    public static bool AppliesTo(ClusterSnapshot cluster, Slot slot) => cluster.HasOneOrder && cluster.Ring.QuorumsOf(slot).Overlap;
+
+    /// <summary>True if plain requests of a key heed holds. Those of a counter that merges do not.</summary>
+    public static bool AppliesTo(ClusterSnapshot cluster, Slot slot, Key key) =>
+        AppliesTo(cluster, slot) && cluster.Topology.Policies.For(key) != ConflictPolicy.Counters;
+
+    /// <summary>Returns the number of owners that always includes one at which a round holds its keys.</summary>
+    public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
+
+    /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
+    public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    {
+        var unreachable = 0;
+        foreach (var owner in cluster.Ring.Owners(slot))
+        {
+            unreachable += parts.Reaches(cluster, owner) ? 0 : 1;
+        }
+
+        return unreachable < Witnesses(cluster.Ring.QuorumsOf(slot));
+    }
+
+    /// <summary>True if an owner is likely to answer this node.</summary>
+    public static bool Reaches(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
+        owner == cluster.Self
+        || (cluster.IsMember(owner) && parts.Peers.Health(owner) is { IsCountedOn: true, State: not PeerState.Suspect });
+
+    /// <summary>True if a request can go to the leader without asking other owners, because a round holds its key here.</summary>
+    public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>
+        parts.Replica.Holds.StateOf(place) == HoldState.Held && cluster.Owns(place.Slot) && parts.ReachesMajority(cluster, place.Slot);
+
+    /// <summary>True if no hold can have expired that began after a request did, at this timestamp.</summary>
+    public static bool IsPrompt(this CoordinationParts parts, long began) => parts.Time.GetElapsedTime(began) <= parts.Limits.Timeout;
+
+    /// <summary>True if a copy with this verdict counts.</summary>
+    public static bool IsEnough(this CopyCounts verdict, bool isPrompt) =>
+        verdict == CopyCounts.Yes || (verdict == CopyCounts.IfPrompt && isPrompt);
+
+    /// <summary>
+    /// Ends the notice of a write that this owner can now read, and returns the verdict on its copy. <paramref name="watch"/>: from before
+    /// the merge. <paramref name="isLast"/>: true if the merged copy has no higher dot.
+    /// </summary>
+    public static CopyCounts Judge(this HeldKeys holds, in StoreKey place, ulong notice, HoldWatch watch, bool isLast)
+    {
+        if (holds.EndNotice(place, notice))
+        {
+            return CopyCounts.Yes;
+        }
+
+        if (holds.StateSince(place, watch) != HoldState.Free)
+        {
+            return CopyCounts.No;
+        }
+
+        // Where no hold has ever ended, a higher dot is not that of a round which has read this copy.
+        return watch.Releases == 0 ? CopyCounts.Yes
+            : isLast ? CopyCounts.IfPrompt
+            : CopyCounts.No;
+    }
+
+    /// <summary>True if a copy has no higher dot than a container that was merged into it.</summary>
+    public static bool IsLast(Container stored, Container copy) => copy.LastWrite?.Dot == stored.LastWrite?.Dot;
+}

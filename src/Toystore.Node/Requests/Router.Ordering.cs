@@ -1,0 +1,109 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Routes the requests that heed holds (<see cref="PlainOrder"/>). The client's node decides whether they fall back: an owner that it
+/// asks may be cut off from a majority that this node reaches.
+/// </summary>
+internal sealed partial class Router
+{
+    private static ReadOptions OptionsOfRedis(ClusterSnapshot snapshot, Key key, ReadOptions options)
+    {
+        options = snapshot.RefusesWithoutMajority ? options with { Sloppy = false } : options;
+        return options.R is null && PlainOrder.AppliesTo(snapshot, Slot.Of(key), key) ? options : options with { IsOrdered = false };
+    }
+
+    // This node asks the owners itself, even if it is none of them. Only a read that falls back is forwarded.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<ReadOutcome> ReadInOrderAsync(
+        ClusterSnapshot snapshot,
+        Key key,
+        ReadOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var slot = Slot.Of(key);
+        var mayForward = options.Sloppy != false && !snapshot.Owns(slot);
+        if (!mayForward || parts.ReachesMajority(snapshot, slot))
+        {
+            var outcome = await coordinator.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+            if (outcome.StandIns > 0)
+            {
+                parts.Counters.CountFallback();
+            }
+
+            if (!mayForward || !MayFallBack(key, outcome) || deadline.HasPassed(parts.Time))
+            {
+                return outcome;
+            }
+        }
+
+        parts.Counters.CountFallback();
+        return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
+    }
+
+    // True if a read has failed for lack of owners, and not because they are busy.
+    private bool MayFallBack(Key key, ReadOutcome outcome) =>
+        outcome is ReadOutcome.Unavailable { IsHeld: false } failure
+        && !(failure.IsTransient && parts.ReachesMajority(parts.Cluster.Now, Slot.Of(key)));
+
+    private async ValueTask<WriteOutcome?> ForwardInOrderAsync(
+        ClusterSnapshot snapshot,
+        Slot slot,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline,
+        WriteOutcome? refused
+    )
+    {
+        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.HasOneOrder && parts.ReachesMajority(snapshot, slot))
+        {
+            var outcome = await ForwardWriteAsync(
+                snapshot,
+                slot,
+                key,
+                value,
+                options with
+                {
+                    Order = WriteOrder.Expected,
+                },
+                deadline,
+                refused
+            );
+            if (outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time))
+            {
+                return outcome;
+            }
+        }
+
+        return await ForwardWriteAsync(snapshot, slot, key, value, options, deadline, refused);
+    }
+
+    // A Redis client's write of a held key becomes a job instead, which its caller runs.
+    private async ValueTask<WriteOutcome?> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
+    {
+        var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
+        var outcome = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
+        if (
+            outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal
+            || (refusal.IsTransient && parts.ReachesMajority(snapshot, slot))
+        )
+        {
+            return outcome;
+        }
+
+        // The leader may have used up the time on finding that the owners are away.
+        parts.Counters.CountFallback();
+        deadline = options.Timeout is null ? Deadline.After(parts.Limits.TimeoutOf(value?.Bytes.Length ?? 0), parts.Time) : deadline;
+        return await RouteWriteAsync(snapshot, key, value, options with { Order = WriteOrder.None }, deadline);
+    }
+}

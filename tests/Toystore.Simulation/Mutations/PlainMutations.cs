@@ -1,0 +1,86 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes in ordering plain reads and writes with rounds (docs/protocols/holds.md).</summary>
+internal static class PlainMutations
+{
+    private const string Scripted = "a write has to be delayed past a whole round; PlainOrderTests has the case";
+    private const string Order = "src/Toystore.Node/Requests/PlainOrder.cs";
+    private const string Ordered = "src/Toystore.Node/Requests/OrderedWrite.cs";
+    private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
+    private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
+    private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
+    private const string Reader = "src/Toystore.Node/Requests/QuorumReader.cs";
+    private const string Router = "src/Toystore.Node/Requests/Router.Ordering.cs";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. new Mutation[]
+        {
+            new(
+                "set-ignores-holds",
+                "A plain write neither leaves notices nor heeds holds.",
+                new Edit(Batch, "var notice = order != WriteOrder.None", "var notice = !IsPlanted && order != WriteOrder.None"),
+                new Edit(Coordinator, "var order = isLastWrite", "var order = !IsPlanted && isLastWrite")
+            ),
+            new(
+                "get-ignores-holds",
+                "A plain read shows a key that a round holds.",
+                new Edit(Coordinator, "var reading = options.IsOrdered", "var reading = !IsPlanted && options.IsOrdered")
+            ),
+            new(
+                "notices-do-not-count",
+                "A copy counts only if its key is free, although a round has waited for it.",
+                new Edit(Order, "if (holds.EndNotice(place, notice))", "if (holds.EndNotice(place, notice) && !IsPlanted)")
+            ),
+            new(
+                "every-store-counts",
+                "A copy counts although a round may have missed its write.",
+                new Edit(Order, "verdict == CopyCounts.Yes ||", "IsPlanted || verdict == CopyCounts.Yes ||")
+            )
+            {
+                MayEscape = Scripted,
+            },
+            new(
+                "every-write-back-counts",
+                "A read shows a value that it has written back behind a round.",
+                new Edit(Reader, "promised && orderedSince is", "!IsPlanted && promised && orderedSince is")
+            )
+            {
+                MayEscape = Scripted,
+            },
+            new(
+                "late-notice-counts",
+                "A notice counts although the write got its dot without that owner's answer.",
+                new Edit(Ordered, "Noticed.Has(position)", "(IsPlanted || Noticed.Has(position))")
+            )
+            {
+                MayEscape = Scripted,
+            },
+            new(
+                "unordered-write-minted-again",
+                "A write of which too few copies count goes to the leader, and happens twice.",
+                new Edit(
+                    Spreading,
+                    "if (request.Ordered is not null)",
+                    """
+                    if (IsPlanted && written is { IsUnordered: true, State: WriteState.Unknown }) { return Refusals.Held; }
+                    if (request.Ordered is not null)
+                    """
+                )
+            )
+            {
+                MayEscape = Scripted,
+            },
+            new(
+                "coordinator-falls-back-alone",
+                "An owner without a majority falls back for a node that has one.",
+                new Edit(Router, "Order = WriteOrder.Expected", "Order = IsPlanted ? WriteOrder.Preferred : WriteOrder.Expected")
+            )
+            {
+                MayEscape = "an owner has to be cut off from the other owners only; PlainOrderTests has the case",
+            },
+        }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched) }),
+    ];
+}
