@@ -22,16 +22,8 @@ internal static class KeyCommands
                 KeyLast = -1,
                 TreatsKeysApart = true,
             },
-            ReadsAnywhere("exists", -2, CountAsync) with
-            {
-                KeyLast = -1,
-                TreatsKeysApart = true,
-            },
-            ReadsAnywhere("touch", -2, CountAsync) with
-            {
-                KeyLast = -1,
-                TreatsKeysApart = true,
-            },
+            ReadsEach("exists", CountAsync),
+            ReadsEach("touch", CountAsync),
             ReadsAnywhere("type", 2, TypeAsync),
             ReadsAnywhere("ttl", 2, (keys, request) => LeftAsync(keys, request, left => (left + 500) / 1000)),
             ReadsAnywhere("pttl", 2, (keys, request) => LeftAsync(keys, request, left => left)),

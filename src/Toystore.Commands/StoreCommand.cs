@@ -135,6 +135,14 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public static StoreCommand ReadsAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         new(name, arity, (keys, request) => Whole(run(keys, request))) { RunAnywhereAsync = run };
 
+    /// <summary>Returns a command that reads each of its arguments' keys, all at one moment.</summary>
+    public static StoreCommand ReadsEach(string name, Func<IKeys, Words, ValueTask<Reply>> run) =>
+        ReadsAnywhere(name, -2, (keys, request) => keys.ReadTogetherAsync(request, run)) with
+        {
+            KeyLast = -1,
+            TreatsKeysApart = true,
+        };
+
     /// <summary>Returns a command that is a step, with an action for any <see cref="IKeys"/>.</summary>
     public static StoreCommand WritesAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         ReadsAnywhere(name, arity, run) with

@@ -17,11 +17,7 @@ internal static class StringCommands
             ReadsAnywhere("strlen", 2, LengthAsync),
             ReadsAnywhere("getrange", 4, RangeAsync),
             ReadsAnywhere("substr", 4, RangeAsync),
-            ReadsAnywhere("mget", -2, GetManyAsync) with
-            {
-                KeyLast = -1,
-                TreatsKeysApart = true,
-            },
+            ReadsEach("mget", GetManyAsync),
             WritesAnywhere("set", -3, SetStringCommand.RunAsync) with
             {
                 MayGrow = true,
@@ -284,7 +280,7 @@ internal static class StringCommands
         ) ?? Reply.Ok;
     }
 
-    // Not atomic: another client may write one of the keys between the reads and the writes.
+    // Not atomic below level 6: another client may write one of the keys between the reads and the writes.
     private static async ValueTask<Reply> SetManyIfAbsentAsync(IKeys keys, Words request)
     {
         if (request.Count % 2 == 0)

@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;

@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
@@ -25,15 +26,22 @@ internal enum CommandPath
 
 /// <summary>
 /// The keys of the cluster as one Redis client uses them. <see cref="PathOf"/> chooses the path. Plain reads and writes of
-/// strings go through any owner, and on to the leader only if they meet a collection. Everything else is a job for the leader.
+/// strings go through any owner, and on to the leader only if they meet a collection or a hold. Everything else is a job.
 /// </summary>
-internal sealed class SessionKeys(ClientState client, IToystore store, FindCommands findCommands, int valueBytesMax, TimeProvider time)
-    : IKeys
+internal sealed partial class SessionKeys(
+    ClientState client,
+    IToystore store,
+    FindCommands findCommands,
+    int valueBytesMax,
+    TimeProvider time
+) : IKeys
 {
     private const int AtOnce = 64;
     private const int BetweenYields = 16;
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
+    private static readonly ReadOptions OrderedRead = Read with { IsOrdered = true };
+    private static readonly WriteOptions OrderedWrite = Write with { IsOfRedis = true };
 
     /// <summary>The client.</summary>
     public ClientState Client => client;
@@ -98,19 +106,6 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     }
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false)
-    {
-        var (value, problem) = await ReadAsync(key, client.R is null && !hasRoom ? Read : Read with { R = client.R, HasRoom = hasRoom });
-        if (problem is null || problem == Errors.WrongType)
-        {
-            client.CountLookup(isFound: value is not null || problem is not null);
-        }
-
-        return (value, problem);
-    }
-
-    /// <inheritdoc/>
     public ValueTask<(Value? Value, Reply? Problem)> GetForWriteAsync(Key key) =>
         ReadAsync(key, Read with { R = client.R, RefusesStale = true });
 
@@ -118,8 +113,13 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply?> SetAsync(Key key, Value? value)
     {
-        var options = client.W is { } w ? Write with { W = w } : Write;
+        var options = client.W is { } w ? Write with { W = w } : OrderedWrite;
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
+        if (outcome == Refusals.Held)
+        {
+            return await RunPartAsync(RequestToWrite(key, value)) as Reply.Error;
+        }
+
         return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
     }
 
@@ -131,19 +131,6 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             WriteOutcome.PreconditionFailed => (null, null),
             var outcome => (null, Errors.Of(outcome, update)),
         };
-
-    /// <inheritdoc/>
-    public async ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key)
-    {
-        var (value, problem) = await GetAsync(key);
-        if (problem != Errors.WrongType)
-        {
-            return (KeyLook.Of(value), problem);
-        }
-
-        var reply = await RunPartAsync(Words.Of(NodeCommands.Look, key));
-        return NodeCommands.LookOf(reply) is { } look ? (look, null) : (default, reply);
-    }
 
     /// <inheritdoc/>
     /// <remarks>The reply is by a read just before. The delete itself goes ahead even if that read fails.</remarks>
@@ -200,6 +187,14 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
             }
         }
     }
+
+    private static Words RequestToWrite(Key key, Value? value) =>
+        value switch
+        {
+            null => Words.Of("del", key),
+            { ExpiresAt: { } end } given => Words.Of("set", key, given.Bytes, "pxat", end.ToUnixTimeMilliseconds()),
+            { } given => Words.Of("set", key, given.Bytes),
+        };
 
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");
@@ -281,12 +276,7 @@ internal sealed class SessionKeys(ClientState client, IToystore store, FindComma
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<(Value? Value, Reply? Problem)> ReadAsync(Key key, ReadOptions options) =>
-        await store.GetAsync(key, options) switch
-        {
-            ReadOutcome.Found found => (found.Values[^1], null),
-            ReadOutcome.NotFound => (null, null),
-            var outcome => (null, Errors.Of(outcome)),
-        };
+        ValueOf(await store.GetAsync(key, options));
 
     // A key that looks absent may still have a value that lost to a concurrent delete. Readers of siblings see it, so it has to go too.
     private async ValueTask<Reply> DeleteHiddenAsync(Key key)

@@ -9,9 +9,9 @@ namespace Toystore.Tests.Node.Collections;
 internal static class Sessions
 {
     /// <summary>Returns a new client of a node.</summary>
-    public static SessionKeys SessionAt(this TestCluster cluster, int node)
+    public static SessionKeys SessionAt(this TestCluster cluster, int node, IToystore? store = null)
     {
-        return new SessionKeys(new ClientState(), cluster[node], Find, int.MaxValue, cluster.Time);
+        return new SessionKeys(new ClientState(), store ?? cluster[node], Find, int.MaxValue, cluster.Time);
 
         CommandRouter Find(bool writes, out Reply? problem)
         {

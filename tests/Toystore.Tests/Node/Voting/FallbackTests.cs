@@ -140,7 +140,7 @@ public sealed class FallbackTests
             await cluster.CallAsync(0, $"sadd {key} a");
             await cluster.PassAsync(10);
             cluster.Part(0, neighbour);
-            string[] requests = [$"sadd {key} b", $"smembers {key}", $"del {key}", $"mset {key} 1 {other} 1"];
+            string[] requests = [$"sadd {key} b", $"smembers {key}", $"get {key}", $"set {key} v", $"del {key}", $"mset {key} 1 {other} 1"];
             Assert.All(await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)), static reply =>
                 Assert.Equal("CLUSTERDOWN", reply)
             );

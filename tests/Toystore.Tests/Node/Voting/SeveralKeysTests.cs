@@ -74,10 +74,29 @@ public sealed class SeveralKeysTests
                         for (var round = 0; round < 20; round++)
                         {
                             Assert.Equal("OK", await cluster.CallAsync(node, $"mset a {node} other 0 {second} {node}"));
-                            Assert.Matches(@"^\[(\d) 0 \1\]$", await cluster.AskAsync(node, $"mget a other {second}"));
+                            Assert.Matches(@"^\[(\d) 0 \1\]$", await cluster.CallAsync(node, $"mget a other {second}"));
                         }
                     })
             );
+        });
+
+    [Theory]
+    [InlineData("mget a b", "[nil 1]")]
+    [InlineData("exists a b", "1")]
+    public void A_read_of_several_keys_shows_no_write_in_part_that_comes_between_them(string request, string reply) =>
+        TestCluster.Run(ShapeOf(ordersAll: true), async cluster =>
+        {
+            await cluster.CallAsync(0, "set a 1");
+            var session = cluster.SessionAt(1, new SlowKey(cluster[1], "b", cluster.PassAsync(3000)));
+            var reading = session.CallAsync(request);
+            await cluster.PassAsync(100);
+            Assert.Equal("OK", await cluster.CallAsync(0, "rename a b"));
+            Assert.Equal(reply, await reading);
+
+            await cluster.PassAsync(1000);
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal(reply, await session.CallAsync(request));
+            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ToLeader or PeerRequest.RunJobs);
         });
 
     [Fact]
@@ -109,4 +128,17 @@ public sealed class SeveralKeysTests
             Level = ClusterLevel.Newest,
             Settings = new ClusterSettings(ordersAll ? CommandOrder.All : CommandOrder.Slot, WithoutMajority.Merge),
         };
+
+    private sealed class SlowKey(IToystore store, Key slow, Task delay) : DelegatingToystore(store)
+    {
+        public override async ValueTask<ReadOutcome> GetAsync(
+            Key key,
+            ReadOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
+        {
+            await (key == slow ? delay : Task.CompletedTask);
+            return await base.GetAsync(key, options, cancellationToken);
+        }
+    }
 }
