@@ -23,6 +23,7 @@ internal sealed class ChangeParts
         Succession = new Succession(
             basis.Cluster,
             copies.Known,
+            copies.Replica.Holds,
             copies.Hints,
             copies.Marks,
             seams.Store,

@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 
 namespace Toystore.Node;
@@ -13,11 +14,13 @@ internal sealed class CopyParts
     private const long SiblingsBytesMax = 96L << 20;
 
     private readonly NodeSeams _seams;
+    private readonly CurrentCluster _cluster;
 
     public CopyParts(NodeBasis basis)
     {
         var (seams, options, setup) = (basis.Seams, basis.Options, basis.Setup);
         _seams = seams;
+        _cluster = basis.Cluster;
         var siblings = new SiblingLimits(options.SiblingsWarn, options.SiblingsMax, Math.Min(4 * options.ValueBytesMax, SiblingsBytesMax));
         Mint = new DotMint(basis.Self, seams.Time, basis.Random, options.ClockSkewMax, seams.Log);
         Marks = new Marks(seams.Store, Mint, basis.Random, setup.Topology.Members.Length, seams.Healing.Margin, seams.Time, seams.Log);
@@ -34,7 +37,7 @@ internal sealed class CopyParts
         {
             Known = Known,
             Life = Life,
-            Holds = new HeldKeys(Known, basis.Random, basis.Wheel, seams.Time),
+            Holds = new HeldKeys(Votes, Known, basis.Random, basis.Wheel, seams.Time),
         };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
@@ -56,6 +59,7 @@ internal sealed class CopyParts
                 Mint.Abandon(Mint.Actor, "a record is lost, so earlier comparisons with other owners no longer hold");
             }
         };
+        Replica.Holds.IsBeingWritten = Replica.IsBeingWritten;
         Replica.HintStore = Hints;
         Hints.Former = async key =>
             basis.Cluster.Now.PositionOfSelf(Slot.Of(key)) < 0
@@ -111,7 +115,7 @@ internal sealed class CopyParts
         }
 
         await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
-        Replica.Holds.Load([]);
+        Replica.Holds.Load(_cluster.Now);
         if (_seams.Loss is not { } loss)
         {
             await Floors.LoadAsync(cancellationToken);

@@ -44,6 +44,7 @@ internal sealed class JobParts
                 basis.Wheel
             ),
             Streams = streams,
+            Releases = new HoldReleases(parts),
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
             Lister = new KeyLister(parts, requests.Local, coordinator, requests.Counter),
@@ -72,7 +73,7 @@ internal sealed class JobParts
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader)) { Reader = coordinator.Reader };
-        VoteUpkeep = new VoteUpkeep(copies.Votes, Commands.RecoverAsync, seams.Time);
+        VoteUpkeep = new VoteUpkeep(Voting, Commands.RecoverAsync);
         VoteRefill = new VoteRefill(Voting, isReady);
         copies.Replica.Applied += Follow;
         if (seams.Meter is { } meter)

@@ -224,6 +224,7 @@ internal sealed partial class PeerService(
                 owns: write.Options.DependsOnValue || write.Options.Sloppy == false
             ) ?? CoordinateAsync(snapshot, write, LeaderRole.Owner, call.Deadline),
             PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
+            PeerRequest.HoldKey hold => Fence(snapshot, call, hold.Key, owns: true) ?? HoldAsync(snapshot, call, hold),
             PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? jobs.Local.AnswerAsync(scan),
             PeerRequest.RunJobs or PeerRequest.Votes => AnswerAsLeaderAsync(snapshot, call, call.Request, LeaderRole.Owner),
             PeerRequest.ToLeader(_, var role, var request) => AnswerAsLeaderAsync(snapshot, call, request, role),

@@ -22,16 +22,12 @@ internal sealed class KeyHolds
     private const int SpareMax = 64;
     private const int SpareKeysMax = 16;
 
-    /// <summary>The age at which the notice of a write that never arrived may be dropped.</summary>
-    public static readonly TimeSpan NoticeAgeMax = TimeSpan.FromMinutes(5);
-
     private readonly Dictionary<(Slot Slot, ulong Round), Hold> _holds = [];
     private readonly Dictionary<KeyHash, int> _holdsOfKey = [];
     private readonly Dictionary<Notice, Instant> _notices = [];
     private readonly Dictionary<KeyHash, int> _noticesOfKey = [];
     private readonly Queue<(Slot Slot, ulong Round)> _ended = []; // so that a request which was overtaken by its release holds nothing
     private readonly Stack<Hold> _spare = [];
-    private Instant _sweptAt;
 
     /// <summary>The number of holds: one for each round and slot.</summary>
     public int Count => _holds.Count;
@@ -49,11 +45,6 @@ internal sealed class KeyHolds
     /// <summary>Leaves the notice of a plain write if its key is free. Returns the key's state.</summary>
     public HoldState TryNotice(Slot slot, KeyHash key, ulong name, Instant now)
     {
-        if (now - _sweptAt > NoticeAgeMax)
-        {
-            SweepNotices(now);
-        }
-
         var state = StateOf(slot, key);
         if (state == HoldState.Free && _notices.TryAdd(new Notice(key, name), now))
         {
@@ -90,17 +81,30 @@ internal sealed class KeyHolds
         }
     }
 
-    /// <summary>Holds a key for a round, whose name is not 0. Returns false if the round has ended in that slot.</summary>
-    public bool TryHold(Slot slot, KeyHash key, ulong round, Instant now)
+    /// <summary>Ends the notices from before some time, whose writes are lost.</summary>
+    public void DropNotices(Instant before)
     {
-        if (!_holds.TryGetValue((slot, round), out var hold))
+        foreach (var (notice, since) in _notices)
         {
-            if (_ended.Contains((slot, round)))
+            if (since < before)
+            {
+                EndNotice(notice.Key, notice.Name);
+            }
+        }
+    }
+
+    /// <summary>Holds a key for a round. Returns false if the round has ended in that slot.</summary>
+    public bool TryHold(Slot slot, KeyHash key, in HoldName name, Instant now)
+    {
+        if (!_holds.TryGetValue((slot, name.Round), out var hold))
+        {
+            if (_ended.Contains((slot, name.Round)))
             {
                 return false;
             }
 
-            hold = Begin(slot, round, now);
+            hold = Begin(slot, name.Round, now);
+            hold.Ballot = name.Ballot;
         }
 
         hold.Keys.Add(key);
@@ -139,6 +143,26 @@ internal sealed class KeyHolds
                 hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
             }
         }
+    }
+
+    /// <summary>
+    /// Notes that a proposal under a ballot has finished. The rounds of lower ballots are over, so their holds end at
+    /// <paramref name="endsAt"/>. Returns true if all holds of the slot now have an end.
+    /// </summary>
+    public bool NoteFinished(Slot slot, SlotBallot ballot, Instant endsAt)
+    {
+        var allEnd = true;
+        foreach (var (id, hold) in _holds)
+        {
+            if (id.Slot == slot && id.Round != AllKeys && hold.Ballot < ballot)
+            {
+                hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
+            }
+
+            allEnd &= id.Slot != slot || hold.EndsAt != Instant.Never;
+        }
+
+        return allEnd;
     }
 
     /// <summary>
@@ -202,23 +226,12 @@ internal sealed class KeyHolds
         }
     }
 
-    private void SweepNotices(Instant now)
-    {
-        _sweptAt = now;
-        foreach (var (notice, since) in _notices)
-        {
-            if (now - since > NoticeAgeMax)
-            {
-                EndNotice(notice.Key, notice.Name);
-            }
-        }
-    }
-
     private readonly record struct Notice(KeyHash Key, ulong Name);
 
     private sealed class Hold
     {
         public readonly List<KeyHash> Keys = []; // with repeats
+        public SlotBallot Ballot; // unknown for a whole slot
         public Instant Since;
         public Instant? WaitsSince; // for its release or a recovery; null if a recovery is due at once
         public Instant EndsAt;

@@ -17,6 +17,7 @@ namespace Toystore.Node.Changes;
 internal sealed class Succession(
     CurrentCluster cluster,
     KnownSlots known,
+    HeldKeys holds,
     HintStore results,
     Marks marks,
     IStore store,
@@ -53,6 +54,7 @@ internal sealed class Succession(
 
         var next = new ClusterSnapshot(before.Self, topology, new Ring(topology));
         known.Follow(next.Ring);
+        holds.Follow(before, next);
         var gained = SlotSet.OwnedBy(next.Ring, next.Self);
         gained.ExceptWith(SlotSet.OwnedBy(before.Ring, before.Self));
         results.Inherit(gained);

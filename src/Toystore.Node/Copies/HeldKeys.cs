@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 
@@ -15,17 +16,21 @@ namespace Toystore.Node.Copies;
 /// Reads take no lock on their key, so callers bracket their use of a copy instead. A hold or a notice begins before the copy is read, and
 /// ends once the write can be read. A plain read begins with <see cref="Watch"/>, and asks afterwards whether the key has stayed free.
 /// </remarks>
-internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
+internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
 {
     private const int StripeCount = 64;
+    private const int WaitsMax = 5; // of a new hold, while this node's disk is busy with a write of its key
 
     private readonly Stripe[] _stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new Stripe())];
     private readonly int[] _releases = new int[Slot.Count]; // by slot; raised under its stripe's lock, before a key shows as free
     private readonly long _origin = time.GetTimestamp();
     private volatile bool _isLoaded;
 
-    /// <summary>Raised when there may be a hold, after there was none. Handlers must be quick.</summary>
-    public event Action? HasHolds;
+    /// <summary>Raised when there may be a hold or a notice, after there was none. Handlers must be quick.</summary>
+    public event Action? NeedsUpkeep;
+
+    /// <summary>Returns true while a write of a key is on its way to this node's disk.</summary>
+    public Func<StoreKey, bool> IsBeingWritten { get; set; } = static _ => false;
 
     /// <summary>True if anything is held.</summary>
     public bool AnyHolds => Array.Exists(_stripes, static stripe => stripe.HasHolds);
@@ -34,13 +39,19 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
     public Instant Now => new(time.GetElapsedTime(_origin).Ticks);
 
     /// <summary>Holds the slots in which an earlier process may have held keys. No key is free before this call.</summary>
-    public void Load(IEnumerable<Slot> forgotten)
+    public void Load(ClusterSnapshot cluster)
     {
-        HoldSlots(forgotten);
+        // The rounds of a cluster's only member have ended with its process, unless they have left a vote.
+        var hasOtherLeaders = cluster.Topology.Members.Length > 1;
+        HoldSlots(SlotsWithBallots(cluster).Where(slot => hasOtherLeaders || votes.VoteOf(slot).Open is not null));
         _isLoaded = true;
     }
 
-    /// <summary>Returns a name for a notice or a round; never 0.</summary>
+    /// <summary>Holds the slots that are about to get other quorums, which need not overlap with the owners that hold a key.</summary>
+    public void Follow(ClusterSnapshot before, ClusterSnapshot next) =>
+        HoldSlots(SlotsWithBallots(before).Where(slot => next.Ring.QuorumsOf(slot) != before.Ring.QuorumsOf(slot)));
+
+    /// <summary>Returns a name for a notice or a round. It is odd, and so never 0.</summary>
     public ulong NewName() => random.Next() | 1;
 
     /// <summary>Returns the state of a key at this moment.</summary>
@@ -85,7 +96,9 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
         lock (stripe.Lock)
         {
-            return stripe.Holds.TryNotice(place.Slot, key, name, now);
+            var state = stripe.Holds.TryNotice(place.Slot, key, name, now);
+            NeedsUpkeep?.Invoke();
+            return state;
         }
     }
 
@@ -101,20 +114,20 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         }
     }
 
-    /// <summary>
-    /// Ends the notice of a plain write that can now be read, and returns true if no round has missed that write here.
-    /// <paramref name="watch"/>: from before the merge. <paramref name="isLast"/>: true if the merged copy has no higher dot.
-    /// </summary>
-    public bool Counts(in StoreKey place, ulong name, HoldWatch watch, bool isLast) =>
-        EndNotice(place, name) || (isLast && StateSince(place, watch) == HoldState.Free);
+    /// <summary>Holds a key for a round. Returns false if the round must not read it yet, and has to use <see cref="HoldAsync"/>.</summary>
+    public bool TryHold(in StoreKey place, in HoldName hold) =>
+        TryHoldForVote(place, hold) && !IsUnsure(place.Slot) && SurvivesRestart(place.Slot, hold);
 
-    /// <summary>Holds a key for a round. Returns true if the round may read it at once, because no plain write is under way.</summary>
-    public bool TryHold(in StoreKey place, ulong round)
+    /// <summary>
+    /// Holds a key whose digest this node is about to check. Returns false if a plain write is under way, or the round has ended. The vote
+    /// stores the promise.
+    /// </summary>
+    public bool TryHoldForVote(in StoreKey place, in HoldName hold)
     {
         var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
         lock (stripe.Lock)
         {
-            var isHeld = stripe.Holds.TryHold(place.Slot, key, round, now);
+            var isHeld = stripe.Holds.TryHold(place.Slot, key, hold, now);
             Publish(stripe);
             return isHeld && !stripe.Holds.HasNotices(key);
         }
@@ -122,10 +135,20 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
 
     /// <summary>
     /// Holds a key for a round, and waits for the plain writes that are under way. Their notices are cancelled after
-    /// <paramref name="waitMax"/>. Returns false if the round has ended.
+    /// <paramref name="waitMax"/>, or later if one of them waits for this disk.
+    /// Returns false if the round has ended, or must not count on this node.
     /// </summary>
-    public ValueTask<bool> HoldAsync(StoreKey place, ulong round, TimeSpan waitMax) =>
-        TryHold(place, round) ? new(true) : AwaitNoticesAsync(new Waiter(place.Slot, StoreOrder.HashOf(place.Key), round), waitMax);
+    public async ValueTask<bool> HoldAsync(StoreKey place, HoldName hold, TimeSpan waitMax)
+    {
+        if (TryHold(place, hold))
+        {
+            return true;
+        }
+
+        return !IsUnsure(place.Slot)
+            && (SurvivesRestart(place.Slot, hold) || await votes.StorePromiseAsync(place.Slot, hold.Ballot))
+            && await AwaitNoticesAsync(place, hold.Round, waitMax);
+    }
 
     /// <inheritdoc cref="KeyHolds.Release"/>
     public void Release(Slot slot, ulong round)
@@ -154,13 +177,23 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         }
     }
 
-    /// <summary>Ends a slot's holds from before <paramref name="askedAt"/> after a delay. See <see cref="KeyHolds.NoteRecovery"/>.</summary>
+    /// <summary>Ends a slot's earlier holds after a delay. See <see cref="KeyHolds.NoteRecovery"/>.</summary>
     public void NoteRecovery(Slot slot, Instant askedAt, TimeSpan delay)
     {
         var stripe = StripeOf(slot);
         lock (stripe.Lock)
         {
             stripe.Holds.NoteRecovery(slot, askedAt, Now + delay);
+        }
+    }
+
+    /// <summary>Ends a slot's holds of lower ballots after a delay. See <see cref="KeyHolds.NoteFinished"/>.</summary>
+    public bool NoteFinished(Slot slot, SlotBallot ballot, TimeSpan delay)
+    {
+        var stripe = StripeOf(slot);
+        lock (stripe.Lock)
+        {
+            return stripe.Holds.NoteFinished(slot, ballot, Now + delay);
         }
     }
 
@@ -182,6 +215,22 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         return stuck;
     }
 
+    /// <summary>Ends the notices that are older than <paramref name="age"/>. Returns true if others remain.</summary>
+    public bool DropNotices(TimeSpan age)
+    {
+        var anyRemain = false;
+        foreach (var stripe in _stripes)
+        {
+            lock (stripe.Lock)
+            {
+                stripe.Holds.DropNotices(before: Now - age);
+                anyRemain |= stripe.Holds.Notices > 0;
+            }
+        }
+
+        return anyRemain;
+    }
+
     /// <summary>Returns the numbers of holds and notices.</summary>
     public IEnumerable<QueueReading> Queues() =>
         [
@@ -190,6 +239,11 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         ];
 
     private bool IsUnsure(Slot slot) => !_isLoaded || known.Missing.Lost.Contains(slot);
+
+    private bool SurvivesRestart(Slot slot, in HoldName hold) => hold.Ballot == default || votes.HasStoredPromise(slot);
+
+    private IEnumerable<Slot> SlotsWithBallots(ClusterSnapshot cluster) =>
+        cluster.HasOneOrder ? SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => !votes.IsUnused(slot)) : [];
 
     private Stripe StripeOf(Slot slot) => _stripes[slot.Index % StripeCount];
 
@@ -200,13 +254,37 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         stripe.HasHolds = stripe.Holds.Count > 0;
         if (stripe.HasHolds && !hadHolds)
         {
-            HasHolds?.Invoke();
+            NeedsUpkeep?.Invoke();
         }
     }
 
-    private async ValueTask<bool> AwaitNoticesAsync(Waiter waiter, TimeSpan waitMax)
+    private async ValueTask<bool> AwaitNoticesAsync(StoreKey place, ulong round, TimeSpan waitMax)
     {
-        var stripe = StripeOf(waiter.Slot);
+        var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
+        for (var waits = 1; ; waits++)
+        {
+            await WaitAsync(stripe, new Waiter(place.Slot, key, round), waitMax);
+            var mayCancel = waits == WaitsMax || !IsBeingWritten(place);
+            lock (stripe.Lock)
+            {
+                // The round may have finished without this owner. The notices are then those of later writes.
+                var isHeld = stripe.Holds.Has(place.Slot, round);
+                if (!isHeld || !stripe.Holds.HasNotices(key))
+                {
+                    return isHeld;
+                }
+
+                if (mayCancel)
+                {
+                    stripe.Holds.CancelNotices(key);
+                    return true;
+                }
+            }
+        }
+    }
+
+    private async ValueTask WaitAsync(Stripe stripe, Waiter waiter, TimeSpan waitMax)
+    {
         lock (stripe.Lock)
         {
             stripe.Waiters.Add(waiter);
@@ -219,15 +297,6 @@ internal sealed class HeldKeys(KnownSlots known, NodeRandom random, TimerWheel w
         lock (stripe.Lock)
         {
             stripe.Waiters.Remove(waiter);
-
-            // The round may have finished without this owner. The notices are then none of its business.
-            var isHeld = stripe.Holds.Has(waiter.Slot, waiter.Round);
-            if (isHeld && stripe.Holds.HasNotices(waiter.Key))
-            {
-                stripe.Holds.CancelNotices(waiter.Key);
-            }
-
-            return isHeld;
         }
     }
 

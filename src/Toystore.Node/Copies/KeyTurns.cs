@@ -48,6 +48,15 @@ internal sealed class KeyTurns<THeld>
         internal int InGroup;
     }
 
+    /// <summary>True if a key is being changed, or written to the disk.</summary>
+    public bool IsInUse(in StoreKey place)
+    {
+        lock (_lock)
+        {
+            return Find(place, place.GetHashCode()) is not null;
+        }
+    }
+
     /// <summary>Waits for the key's turn. End it with <see cref="Leave"/>.</summary>
     public ValueTask<Turn> EnterAsync(StoreKey place)
     {

@@ -90,8 +90,11 @@ internal sealed partial class Replica(
     /// <summary>Returns this node's stamp for a slot (<see cref="Marks.StampOf"/>); 0 if copies need none.</summary>
     public ulong StampOf(Slot slot) => Rules.Marks?.StampOf(slot) ?? 0;
 
-    /// <summary>Returns the number of keys that are being changed.</summary>
-    public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null)];
+    /// <summary>True if a write of a copy is on its way to the disk.</summary>
+    public bool IsBeingWritten(StoreKey place) => Turns.IsInUse(place);
+
+    /// <summary>Returns the numbers of keys that are being changed, of holds and of notices.</summary>
+    public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null), .. Holds.Queues()];
 
     /// <summary>
     /// Merges a container into this copy. <paramref name="completes"/>: true if the container was merged from so many owners that it lacks

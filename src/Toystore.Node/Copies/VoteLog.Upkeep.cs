@@ -128,6 +128,7 @@ internal sealed partial class VoteLog
             foreach (var (entry, ballot) in ballots)
             {
                 entry.DroppedOnDisk = ballot;
+                entry.HasStoredPromise = true;
             }
         }
     }
@@ -144,6 +145,7 @@ internal sealed partial class VoteLog
                 case VoteRecords.Content.Promise(var promise, var dropped):
                     var entry = EntryOf(stored.Key.Slot);
                     _ = entry.Acceptor.TryPromise(promise, fence: 0);
+                    entry.HasStoredPromise = true;
                     (entry.Dropped, entry.DroppedOnDisk, _highest) = (dropped, dropped, Math.Max(_highest, promise.Number));
                     Adopt(stored.Key.Slot, new SlotVote(dropped, 0, null), null);
                     return true;

@@ -74,6 +74,32 @@ internal sealed partial class VoteLog(
     /// <summary>True if no ballot was ever promised here in a slot.</summary>
     public bool IsUnused(Slot slot) => _entries?[slot.Index] is null;
 
+    /// <summary>True if the disk has a promise in a slot, so that the next process knows that keys may have been held there.</summary>
+    public bool HasStoredPromise(Slot slot) => _entries?[slot.Index] is { HasStoredPromise: true };
+
+    /// <summary>Stores a promise of a ballot that was won without this node, or of a higher one. Returns false if that fails.</summary>
+    public async Task<bool> StorePromiseAsync(Slot slot, SlotBallot ballot)
+    {
+        Entry entry;
+        ValueTask<StoreWrite> writing;
+        lock (_lock)
+        {
+            var batch = new StoreBatch { MakesRoom = true };
+            entry = EntryOf(slot);
+            _ = entry.Acceptor.TryPromise(ballot, fence: 0);
+            _highest = Math.Max(_highest, ballot.Number);
+            PutPromise(batch, slot, entry);
+            writing = Write(batch, Durability.Fsync);
+        }
+
+        if (await OutcomeOfAsync(writing) == StoreWrite.Done)
+        {
+            entry.HasStoredPromise = true;
+        }
+
+        return entry.HasStoredPromise;
+    }
+
     /// <summary>Returns the node that was last known to use a slot's ballot; <c>default</c> if there is none.</summary>
     public NodeId LeaderOf(Slot slot) => _entries?[slot.Index]?.Leader ?? default;
 
@@ -125,7 +151,10 @@ internal sealed partial class VoteLog(
         if (VerdictOf(await OutcomeOfAsync(writing)) is not VoteVerdict.Yes and var verdict)
         {
             promised.ForEach(index => answers[index] = SlotAnswer.Of(verdict));
+            return;
         }
+
+        promised.ForEach(index => _entries![request.Each[index].Slot.Index]!.HasStoredPromise = true);
     }
 
     /// <summary>Votes for the proposals of some questions, and gives them their answers.</summary>
@@ -335,6 +364,7 @@ internal sealed partial class VoteLog(
         public Record? Record; // of the open vote
         public SlotBallot Dropped; // as it was last handed to the store
         public SlotBallot DroppedOnDisk;
+        public volatile bool HasStoredPromise; // only ever set, so it needs no lock
     }
 
     private sealed class Record(StoreKey place, List<(Slot Slot, SlotVote Vote)> votes, long writtenAt)

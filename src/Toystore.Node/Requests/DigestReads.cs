@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -22,13 +23,24 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
     public int Questions => _questions?.Count ?? 0;
 
     /// <summary>
+    /// Returns the number of readable owners at which a round holds and reads a key. They overlap with the owners of any plain read,
+    /// question or write.
+    /// </summary>
+    public static int HoldersNeeded(ClusterSnapshot cluster, Slot slot)
+    {
+        var strict = cluster.Ring.QuorumsOf(slot).Strict;
+        return Math.Max(strict.Reads, strict.Writes);
+    }
+
+    /// <summary>
     /// Begins a read, whose key must not change meanwhile. It has no result if the record, its slot or its owners do not suit, if the time
     /// would not do for a second read, or if the request is traced. <paramref name="mayReadDisk"/>: true to ask for the digests
-    /// even if this node's copy is not in memory (<see cref="DigestRead.NeedsOwnCopy"/>).
+    /// even if this node's copy is not in memory (<see cref="DigestRead.NeedsOwnCopy"/>). <paramref name="hold"/>: has the other owners
+    /// hold the key first; this node has to hold it already.
     /// </summary>
-    public DigestRead Begin(Key key, Slot slot, Deadline deadline, bool mayReadDisk)
+    public DigestRead Begin(Key key, Slot slot, Deadline deadline, bool mayReadDisk, HoldName hold = default)
     {
-        var needed = cluster.Ring.QuorumsOf(slot).Strict.Reads;
+        var needed = hold == default ? cluster.Ring.QuorumsOf(slot).Strict.Reads : HoldersNeeded(cluster, slot);
         var self = cluster.PositionToRead(slot);
         var others = self < 0 ? needed : needed - 1;
         var own = self < 0 ? null : parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
@@ -49,7 +61,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
 
         var needsOwnCopy = self >= 0 && own is null;
         var first = Questions;
-        return (!needsOwnCopy || (mayReadDisk && parts.Replica.Large.BytesOf(key) == 0)) && TryAsk(key, slot, self, others)
+        return (!needsOwnCopy || (mayReadDisk && parts.Replica.Large.BytesOf(key) == 0)) && TryAsk(key, slot, self, others, hold)
             ? new DigestRead(own, _questions, first, others) { NeedsOwnCopy = needsOwnCopy }
             : default;
     }
@@ -67,7 +79,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
     }
 
     // Returns false if too few owners suit. `self`: this node's position among them; negative if it is none.
-    private bool TryAsk(Key key, Slot slot, int self, int others)
+    private bool TryAsk(Key key, Slot slot, int self, int others, HoldName hold)
     {
         var asked = cluster.RemovedOf(slot);
         if (self >= 0)
@@ -87,7 +99,11 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
             }
 
             _questions ??= new BatchCalls(parts, cluster);
-            _questions.Add(other, slot, fetches ? new PeerRequest.ReadContainer(key) : new PeerRequest.ReadDigest(key));
+            PeerRequest question =
+                hold != default ? new PeerRequest.HoldKey(key, hold, fetches)
+                : fetches ? new PeerRequest.ReadContainer(key)
+                : new PeerRequest.ReadDigest(key);
+            _questions.Add(other, slot, question);
         }
 
         return true;
@@ -106,6 +122,12 @@ internal readonly struct DigestRead(Container? own, BatchCalls? questions = null
 {
     /// <summary>True if the caller has to read this node's copy, and pass it to <see cref="IfConfirmed"/>.</summary>
     public bool NeedsOwnCopy { get; init; }
+
+    /// <summary>The hold that the key needs if it has to be read again; the default for none.</summary>
+    public HoldName Hold { get; init; }
+
+    /// <summary>True if the key is left for the next round if it expires before it is held. A GET may have found it expired.</summary>
+    public bool MustNotExpire { get; init; }
 
     /// <summary>The record, once the answers have arrived; null unless a strict quorum is known to have it.</summary>
     public Container? Record =>

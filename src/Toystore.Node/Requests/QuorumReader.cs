@@ -160,7 +160,10 @@ internal sealed class QuorumReader(CoordinationParts parts)
             ? new(Held)
             : ReadAsync(cluster, key, needed, sloppy, deadline, cancellationToken, order: ReadOrder.Ordered);
 
-    /// <summary>Reads a key. <paramref name="sloppy"/>: true to ask stand-ins as well if fewer than R owners can be reached.</summary>
+    /// <summary>
+    /// Reads a key. <paramref name="sloppy"/>: true to ask stand-ins as well if fewer than R owners can be reached.
+    /// <paramref name="without"/>: the owners not to ask.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QuorumReading> ReadAsync(
         ClusterSnapshot cluster,
@@ -169,7 +172,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
         bool sloppy,
         Deadline deadline,
         CancellationToken cancellationToken,
-        ReadOrder order = ReadOrder.None
+        ReadOrder order = ReadOrder.None,
+        OwnerSet without = default
     )
     {
         var began = parts.Time.GetTimestamp();
@@ -200,7 +204,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 .Rent()
                 .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken)
                 .In(order)
-                .Without(ahead);
+                .Without(ahead | without);
             try
             {
                 var state = await gathering.DecideAsync();

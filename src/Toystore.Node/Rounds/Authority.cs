@@ -8,6 +8,7 @@ using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Voting;
+using Toystore.Storage;
 
 namespace Toystore.Node.Rounds;
 
@@ -17,7 +18,8 @@ namespace Toystore.Node.Rounds;
 /// </summary>
 /// <remarks>
 /// Redis jobs and conditional writes take the same three steps. <c>Admit</c> says whether a request runs here, <see cref="BeginRead"/>
-/// reads a key, and <c>Finish</c> says what has to happen before the client is answered. The defaults are those of work in one slot.
+/// holds and reads a key, and <c>Finish</c> says what has to happen before the client is answered. The defaults are those of work in one
+/// slot.
 /// </remarks>
 /// <param name="parts">The parts.</param>
 /// <param name="cluster">The topology of the round.</param>
@@ -27,6 +29,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 {
     private List<KeyDigest>? _digests; // null unless keys are read from this node's copies alone
     private bool _mustVote; // even without records
+    private RoundHolds? _holds; // null until a key is held
 
     /// <summary>The parts of the leader.</summary>
     public LeaderParts Parts => parts;
@@ -45,6 +48,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     /// <summary>True if the replies so far hold only if the owners agree.</summary>
     public bool NeedsOwners { get; private set; }
+
+    /// <summary>False if the work may read its keys without holding them (<see cref="RoundHolds.AreNeededBy"/>).</summary>
+    public bool NeedsHolds { get; set; } = true;
 
     /// <summary>True if the work's changes are voted on.</summary>
     public virtual bool IsVoted => NeedsOwners;
@@ -146,17 +152,28 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Has the slot's next round read with a quorum.</summary>
     public void DistrustOwnCopies() => claim.Lead?.MustRead = true;
 
-    /// <summary>Begins to read a key of a slot that the work has entered.</summary>
+    /// <summary>Begins to hold and read a key of a slot that the work has entered (docs/protocols/holds.md, rule 1).</summary>
     public DigestRead BeginRead(DigestReads reads, Key key, Deadline deadline)
     {
-        if (_digests is not null && AllSlotsMaySaveRead() && reads.BeginAlone(key, SlotOf(key)) is { Record: { } own } read)
+        var slot = SlotOf(key);
+        var hold = HoldIn(slot);
+        var isHeld = hold != default;
+        var mustWait =
+            isHeld && cluster.Owns(slot) && !parts.Coordination.Replica.Holds.TryHold(new StoreKey(StoreArea.Data, slot, key), hold);
+
+        // A vote proves the holds of its owner and of the leader, so those two have to be enough.
+        var mayReadAlone = !mustWait && (!isHeld || DigestReads.HoldersNeeded(cluster, slot) == 2);
+        if (_digests is not null && AllSlotsMaySaveRead() && mayReadAlone && reads.BeginAlone(key, slot) is { Record: { } own } read)
         {
             _digests.Add(new KeyDigest(key, own.Digest));
             NeedsOwners = true;
-            return read;
+            _holds?.NoteSavedRead(own, parts.Coordination.Time);
+            return read with { MustNotExpire = _holds?.ChecksExpiries == true };
         }
 
-        return reads.Begin(key, SlotOf(key), deadline, mayReadDisk: SpansSlots);
+        _holds?.HasAskedOthers = true;
+        var begun = mustWait ? default : reads.Begin(key, slot, deadline, mayReadDisk: SpansSlots || isHeld, hold);
+        return begun with { Hold = hold, MustNotExpire = _holds?.ChecksExpiries == true };
     }
 
     /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>
@@ -190,6 +207,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         return Ending.Propose(proposal);
     }
 
+    /// <inheritdoc cref="RoundHolds.End"/>
+    public void EndHolds() => _holds?.End(parts, cluster);
+
     /// <summary>Ends the authority, once the work is done with its keys.</summary>
     public virtual void Release() { }
 
@@ -205,6 +225,18 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// </summary>
     protected bool MaySaveReadUnder(SlotLead lead) => parts.Leads.MaySaveRead(cluster, lead) && !HasSnapshotIn(lead.Slot);
 
+    private HoldName HoldIn(Slot slot)
+    {
+        if (!NeedsHolds || !cluster.HasOneOrder || !IsExclusiveIn(slot))
+        {
+            return default;
+        }
+
+        _holds ??= new RoundHolds(parts.Coordination.Replica.Holds.NewName(), slot);
+        _holds.Add(slot);
+        return new HoldName(_holds.Name, LeadOf(slot)?.Ballot ?? default);
+    }
+
     private async ValueTask<Ending> DraftAsync(WriteSet set)
     {
         var proposal = NewProposal(set.Deadline);
@@ -214,13 +246,14 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     private Proposal NewProposal(Deadline deadline)
     {
-        var proposal = new Proposal(deadline);
+        var proposal = new Proposal(deadline) { IsShared = this is SharedBallots };
         if (_mustVote)
         {
             proposal.IsVoted = true;
             proposal.Durability = parts.Coordination.Limits.Durability;
         }
 
+        _holds?.AddTo(proposal);
         AddBallots(proposal, _digests?.ToArray());
         _digests = null; // if a large change takes several proposals, the first one outdates them
         return proposal;

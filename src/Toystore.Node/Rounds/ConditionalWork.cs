@@ -71,9 +71,7 @@ internal sealed class ConditionalWork(
         }
 
         Authority.NoteAtomic();
-        var reading = _read.Record is { } agreed
-            ? new QuorumReading(agreed, ReadsNeeded, 0, "")
-            : await Parts.Coordinator.Reader.ReadAsync(Cluster, Key, ReadsNeeded, sloppy: false, Deadline, CancellationToken.None);
+        var reading = await Parts.Opener.ReadStrictlyAsync(Cluster, Key, _read, Deadline);
         if (reading.Container is not { } current)
         {
             return Ending.Decided(

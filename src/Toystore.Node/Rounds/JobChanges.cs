@@ -230,6 +230,11 @@ internal sealed class JobChanges(
                 return ending;
             }
 
+            if (ending.Kind == EndingKind.Propose)
+            {
+                ending.Proposal.IsPartial = true;
+            }
+
             var storing = new AwaitedOutcome();
             EndingBatch.RunAlone(Parts, authority.Cluster, ending, storing);
             var outcome = await storing.Result;

@@ -3,11 +3,13 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -28,7 +30,7 @@ internal sealed class KeyOpener(
 
     /// <summary>
     /// Opens a key that no other work of this node has open. <paramref name="read"/>: the round's read, which may have no result.
-    /// Returns null if the key has to be tried again: it is still being loaded, or its slot has changed.
+    /// Returns null if the key has to be tried again: it is still being loaded, has just expired, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<StoredKey?> OpenAsync(
@@ -42,7 +44,7 @@ internal sealed class KeyOpener(
     {
         var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
         if (
-            (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, deadline))
+            (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, read.Hold, deadline))
             is not var (record, certainty, transient)
         )
         {
@@ -52,6 +54,16 @@ internal sealed class KeyOpener(
         // One owner cannot say that a key does not exist.
         var ifAbsent = certainty == Certainty.Stale ? Certainty.Alone : certainty;
         var moment = UnixTime.From(now);
+        if (
+            read.MustNotExpire
+            && record.LastWrite?.ExpiresAt is { } expiry
+            && moment < expiry
+            && expiry <= UnixTime.From(parts.Time.GetUtcNow())
+        )
+        {
+            return null;
+        }
+
         if (CollectionHead.Of(record, moment) is not { } head)
         {
             cache.Remove(key);
@@ -103,6 +115,27 @@ internal sealed class KeyOpener(
         };
     }
 
+    /// <summary>Completes a round's read of one record with a strict quorum, and loads no collection.</summary>
+    public async ValueTask<QuorumReading> ReadStrictlyAsync(ClusterSnapshot cluster, Key key, DigestRead read, Deadline deadline)
+    {
+        var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Reads;
+        var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
+        if (agreed is not null)
+        {
+            return new QuorumReading(agreed, needed, 0, "");
+        }
+
+        var holds = read.Hold != default;
+        if (holds && await HoldAndReadAsync(cluster, key, read.Hold, deadline) is { Container: not null } held)
+        {
+            return held;
+        }
+
+        // After a hold has failed, this read tells owners that are out of reach from those that wait for plain writes.
+        var reading = await coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None);
+        return holds && reading.Container is not null ? await HoldAgainAsync(cluster, key, read.Hold, reading, deadline) : reading;
+    }
+
     /// <summary>True if a slot's majority is known to be out of reach, and W members, including this node, answer a ping.</summary>
     public async Task<bool> IsOnWritableSideAsync(ClusterSnapshot cluster, Slot slot, Deadline deadline)
     {
@@ -148,7 +181,7 @@ internal sealed class KeyOpener(
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline)
     {
         var slot = Slot.Of(key);
         var (quorums, transient) = (cluster.Ring.QuorumsOf(slot), default(WriteOutcome.NotDone));
@@ -156,17 +189,31 @@ internal sealed class KeyOpener(
         {
             var isSloppy = attempt > 0;
             var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
-            var reading = await coordinator.Reader.ReadAsync(
-                cluster,
-                key,
-                isSloppy ? quorums.Reads : quorums.Strict.Reads,
-                isSloppy,
-                third,
-                CancellationToken.None
-            );
+            var reading =
+                !isSloppy && hold != default
+                    ? await HoldAndReadAsync(cluster, key, hold, deadline)
+                    : await coordinator.Reader.ReadAsync(
+                        cluster,
+                        key,
+                        isSloppy ? quorums.Reads : quorums.Strict.Reads,
+                        isSloppy,
+                        third,
+                        CancellationToken.None
+                    );
             if (reading.Container is { } record)
             {
                 var isStrict = !isSloppy || (reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads);
+                if (isSloppy && isStrict && hold != default && !reading.IsBehindOwn)
+                {
+                    // The owners answer after all, but this read has held nothing.
+                    var again = await HoldAgainAsync(cluster, key, hold, reading, deadline);
+                    return new Reading(
+                        again.Container ?? record,
+                        again.Container is null ? Certainty.Sloppy : Certainty.Strict,
+                        again.Transient
+                    );
+                }
+
                 return new Reading(
                     record,
                     !isStrict ? Certainty.Sloppy
@@ -188,6 +235,12 @@ internal sealed class KeyOpener(
             ? new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient)
             : null;
     }
+
+    private Task<QuorumReading> HoldAndReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline) =>
+        new HoldingRead(parts, coordinator, cluster, key, hold).RunAsync(deadline);
+
+    private Task<QuorumReading> HoldAgainAsync(ClusterSnapshot cluster, Key key, HoldName hold, QuorumReading unheld, Deadline deadline) =>
+        new HoldingRead(parts, coordinator, cluster, key, hold) { OwnersUp = unheld.Answers }.RunAsync(deadline);
 
     // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

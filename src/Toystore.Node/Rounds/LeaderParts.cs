@@ -42,6 +42,9 @@ internal sealed record LeaderParts(
     /// <summary>The streams that carry the events of commands to keyspace notifications.</summary>
     public required ChangeStreams Streams { get; init; }
 
+    /// <inheritdoc cref="HoldReleases"/>
+    public required HoldReleases Releases { get; init; }
+
     /// <summary>The action that publishes a message of a script.</summary>
     public required Action<Change.Message> Publish { get; init; }
 

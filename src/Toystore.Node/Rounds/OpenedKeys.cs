@@ -57,6 +57,7 @@ internal sealed class OpenedKeys(
     /// <summary>Begins to read the receipts and the named keys. Keys beyond the first wave are opened when a job misses them.</summary>
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
     {
+        authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy);
         _mayWrite = requests.Exists(static request => request.IsWrite);
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {

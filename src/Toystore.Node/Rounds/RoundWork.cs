@@ -103,6 +103,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     private void End(Exception? problem)
     {
         Close(hasFailed: problem is not null);
+        Authority?.EndHolds();
         Authority?.Release(); // work may fail before it has one
         Authority = null!;
         FailedClaims = null;

@@ -19,6 +19,8 @@ namespace Toystore.Node.Voting;
 /// <param name="deadline">The deadline of the outcome.</param>
 internal sealed class Proposal(Deadline deadline)
 {
+    private Proposal? _absorbedBy;
+
     /// <summary>The deadline of the outcome.</summary>
     public Deadline Deadline { get; private set; } = deadline;
 
@@ -39,6 +41,25 @@ internal sealed class Proposal(Deadline deadline)
 
     /// <summary>True if it is the first proposal of its ballots, which completes or voids the one before.</summary>
     public bool IsRecovery { get; init; }
+
+    /// <summary>True if an owner proposes it for several of its slots, any of which a rival may have taken by itself.</summary>
+    public bool IsShared { get; init; }
+
+    /// <inheritdoc cref="SlotQuestion.HoldBy"/>
+    public UnixTime? HoldBy { get; set; }
+
+    /// <summary>The rounds that hold its keys (<see cref="HoldName.Round"/>).</summary>
+    public ulong[] Holds { get; set; } = [];
+
+    /// <summary>True if the rest of a large change follows in other proposals, so that storing this one ends no holds.</summary>
+    public bool IsPartial { get; set; }
+
+    /// <summary>The prospect of its records, or of those of the proposal that has absorbed it.</summary>
+    public Prospect Prospect
+    {
+        get => _absorbedBy?.Prospect ?? field;
+        set;
+    }
 
     /// <summary>True if some record needs room on a disk.</summary>
     public bool NeedsRoom { get; private set; }
@@ -63,6 +84,20 @@ internal sealed class Proposal(Deadline deadline)
     {
         Invariant.Require(IsRecovery || lead.IsRecovered, "a leader recovers its slot before it runs anything (rule 4)");
         Parts.Add(new ProposalPart(lead) { Digests = digests ?? [] });
+    }
+
+    /// <summary>True if a slot is among its parts.</summary>
+    public bool HasPartIn(Slot slot)
+    {
+        foreach (var part in Parts)
+        {
+            if (part.Slot == slot)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>
@@ -117,6 +152,9 @@ internal sealed class Proposal(Deadline deadline)
         Durability = other.Durability == WriteDurability.Fsync ? other.Durability : Durability;
         Deadline = new Deadline(Math.Min(Deadline.Timestamp, other.Deadline.Timestamp));
         Listener = new BothListeners(Listener, other.Listener);
+        Holds = [.. Holds, .. other.Holds];
+        HoldBy = HoldBy is null || other.HoldBy < HoldBy ? other.HoldBy : HoldBy;
+        other._absorbedBy = this;
     }
 
     private static async Task<LocalWrite> InTimeAsync(Task<LocalWrite> drafting, Deadline deadline, TimerWheel wheel) =>
@@ -139,6 +177,19 @@ internal sealed class Proposal(Deadline deadline)
             second.Failed(problem);
         }
     }
+}
+
+/// <summary>The things that a leader knows about the records of its <see cref="Proposal"/>.</summary>
+internal enum Prospect : byte
+{
+    /// <summary>No owner was asked to vote for any.</summary>
+    NotProposed,
+
+    /// <summary>They are chosen, or this leader or a later one may still have them chosen.</summary>
+    MayBeChosen,
+
+    /// <summary>They were proposed, and can never be chosen.</summary>
+    NeverChosen,
 }
 
 /// <summary>One slot's part of a <see cref="Proposal"/>.</summary>

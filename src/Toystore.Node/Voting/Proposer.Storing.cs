@@ -37,6 +37,7 @@ internal sealed partial class Proposer
     // An owner that has voted has the records already.
     private void AskToStore(SlotCalls votes, SlotCalls calls, Proposal proposal)
     {
+        var holds = proposal.IsPartial ? [] : proposal.Holds;
         foreach (var part in proposal.Parts)
         {
             Invariant.Require(TallyOf(votes, part).HasQuorum, "no record enters a copy before it is chosen (rule 2)");
@@ -46,8 +47,8 @@ internal sealed partial class Proposer
             {
                 var question =
                     votes[vote++]?.Verdict == VoteVerdict.Yes && owner != cluster.Self
-                        ? bare ??= new SlotQuestion(part.Slot, part.Vote with { Open = null })
-                        : whole ??= new SlotQuestion(part.Slot, part.Vote) { IsKnown = proposal.IsKnown };
+                        ? bare ??= new SlotQuestion(part.Slot, part.Vote with { Open = null }) { Holds = holds }
+                        : whole ??= new SlotQuestion(part.Slot, part.Vote) { IsKnown = proposal.IsKnown, Holds = holds };
                 first = Math.Min(first, calls.Add(owner, question));
             }
 

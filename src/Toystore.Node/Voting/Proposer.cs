@@ -207,6 +207,7 @@ internal sealed partial class Proposer(
                 proposal.IsRecovery ? VoteOptions.IsRecovered | VoteOptions.UsesReserve
                 : proposal.NeedsRoom ? VoteOptions.None
                 : VoteOptions.UsesReserve;
+            proposal.Prospect = proposal.HasRecords ? Prospect.MayBeChosen : Prospect.NotProposed;
             var mayBeStale = proposal is { HasRecords: true, IsRecovery: false } && MayHaveStaleBallot(proposal);
             foreach (var part in proposal.Parts)
             {
@@ -214,7 +215,16 @@ internal sealed partial class Proposer(
                 var isInDoubt =
                     part.Digests.Length > 0 || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
                 var isHeld = proposal.IsVoted && isInDoubt;
-                var (checking, first) = (part.Digests.Length > 0 ? question with { Digests = part.Digests } : question, int.MaxValue);
+                var checking =
+                    part.Digests.Length > 0
+                        ? question with
+                        {
+                            Digests = part.Digests,
+                            Holds = proposal.Holds,
+                            HoldBy = proposal.HoldBy,
+                        }
+                        : question;
+                var first = int.MaxValue;
                 foreach (var owner in cluster.Ring.AllOwners(part.Slot))
                 {
                     first = Math.Min(first, owner == cluster.Self ? calls.Add(owner, question, isHeld) : calls.Add(owner, checking));
@@ -247,7 +257,7 @@ internal sealed partial class Proposer(
             }
         }
 
-        return idleSince < leadingSince;
+        return idleSince < (proposal.IsShared ? long.MaxValue : leadingSince);
     }
 
     private bool TryRelease(SlotCalls calls, ProposalPart part)
@@ -301,6 +311,7 @@ internal sealed partial class Proposer(
                 return true;
             case ProposalStep.Refused:
                 Abandon(calls, proposal, tally, held);
+                proposal.Prospect = proposal.HasRecords ? Prospect.NeverChosen : Prospect.NotProposed;
                 End(proposal, RefusalOf(tally));
                 return true;
             case ProposalStep.Recover:
@@ -345,6 +356,11 @@ internal sealed partial class Proposer(
             }
             else if (proposal.IsVoted)
             {
+                if (proposal.Parts.Count > 1)
+                {
+                    Announce(part); // the votes in its other slots can never be chosen (rule 8)
+                }
+
                 part.Lead.Withdraw();
             }
         }
@@ -360,6 +376,7 @@ internal sealed partial class Proposer(
                 VotingParts.VotesNeeded(cluster, proposal.Parts[0].Slot, proposal.W)
             );
             var fate = await settle(proposal);
+            proposal.Prospect = fate == ProposalFate.NeverChosen ? Prospect.NeverChosen : Prospect.MayBeChosen;
             End(
                 proposal,
                 fate == ProposalFate.NeverChosen ? refusal

@@ -112,6 +112,12 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
             parts.Events.NoteFence(fence);
         }
 
+        // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
+        if (cluster.HasOneOrder)
+        {
+            parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
+        }
+
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
@@ -164,7 +170,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
         return reply is PeerReply.Votes;
     }
 
-    private async Task<(SlotSet Copied, List<(Slot, SlotVote)> Votes)> AskAsync(
+    private async Task<(SlotSet Copied, List<(Slot Slot, SlotVote Vote)> Votes)> AskAsync(
         ClusterSnapshot cluster,
         Slot[] slots,
         SlotSet lost,

@@ -1,18 +1,17 @@
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// Deletes dropped votes from the disk. A vote that stays open has lost its leader or its notice, and would keep floors from rising, so
-/// the slot's leader is asked for an empty proposal (docs/protocols/atomic.md, rule 9). Does nothing while there are no votes.
+/// Deletes dropped votes from the disk, and ends the votes and holds that have lost their leader or a message. Such a vote keeps floors
+/// from rising, and such a hold turns plain requests into jobs. So the slot's leader is asked for an empty proposal
+/// (docs/protocols/atomic.md, rule 9; holds.md, rule 5). Does nothing while there are no votes, holds or notices.
 /// </summary>
-/// <param name="log">The votes.</param>
-/// <param name="recover">Has the leader of a slot recover it.</param>
-/// <param name="time">The clock.</param>
-internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProvider time) : IBackgroundJob
+/// <param name="parts">The parts.</param>
+/// <param name="recover">Has the leader of a slot recover it. Returns true if a quorum has accepted its proposal.</param>
+internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recover) : IBackgroundJob
 {
     private const int RecoveriesMax = 256;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -25,10 +24,16 @@ internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProv
     private readonly SlotSet _due = new(); // the slots that wait or are being recovered
     private Task _loop = Task.CompletedTask;
 
+    // This node may lack the records. A read that has asked another owner before they were stored there must not count this one too.
+    private TimeSpan ReleaseDelay => parts.Coordination.Limits.Timeout;
+
+    private TimeSpan NoticeAgeMax => parts.Coordination.Limits.TimeoutOf(parts.Coordination.Limits.ValueBytesMax);
+
     /// <inheritdoc/>
     public void Start()
     {
-        log.HasRecords += _wake.Set;
+        parts.Log.HasRecords += _wake.Set;
+        parts.Holds.NeedsUpkeep += _wake.Set;
         _loop = WorkAsync();
     }
 
@@ -47,10 +52,14 @@ internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProv
         {
             while (true)
             {
-                await (log.AnyRecords ? default : _wake.WaitAsync());
-                await Task.Delay(Pause, time, _stopping.Token);
-                await log.DeleteDroppedAsync();
-                RecoverOldVotes();
+                var hasNotices = parts.Holds.DropNotices(NoticeAgeMax);
+                await (hasNotices || parts.Log.AnyRecords || parts.Holds.AnyHolds ? default : _wake.WaitAsync());
+                await PauseAsync();
+                await parts.Log.DeleteDroppedAsync();
+                ForgetRecovered();
+                parts.Log.TakeOld(OpenMax).ForEach(Enqueue);
+                parts.Holds.Advance(OpenMax).ForEach(EnqueueHeld);
+                RecoverWaiting();
             }
         }
         catch (OperationCanceledException)
@@ -59,30 +68,72 @@ internal sealed class VoteUpkeep(VoteLog log, Func<Slot, Task> recover, TimeProv
         }
     }
 
-    private void RecoverOldVotes()
+    // After a restart thousands of slots wait, so the next ones begin as soon as the last have ended.
+    private async Task PauseAsync()
+    {
+        var pause = Task.Delay(Pause, parts.Time, _stopping.Token);
+        while (_waiting.Count > 0 && await Task.WhenAny(pause, Task.WhenAll(_recovering.Values)) != pause)
+        {
+            ForgetRecovered();
+            RecoverWaiting();
+        }
+
+        await pause;
+    }
+
+    private void ForgetRecovered()
     {
         foreach (var (slot, _) in _recovering.Where(static each => each.Value.IsCompleted).ToList())
         {
             _recovering.Remove(slot);
             _due.Remove(slot);
         }
+    }
 
-        foreach (var slot in log.TakeOld(OpenMax).Where(_due.Add))
+    private void Enqueue(Slot slot)
+    {
+        if (_due.Add(slot))
         {
             _waiting.Enqueue(slot);
         }
+    }
 
+    private void EnqueueHeld(Slot slot)
+    {
+        var now = parts.Holds.Now;
+        var cluster = parts.Coordination.Cluster.Now;
+        if (!cluster.Owns(slot))
+        {
+            parts.Holds.NoteRecovery(slot, now, ReleaseDelay); // its new owners hold it instead
+        }
+        else if (parts.TooFew(cluster, slot) is null)
+        {
+            Enqueue(slot);
+        }
+    }
+
+    private void RecoverWaiting()
+    {
         while (_recovering.Count < RecoveriesMax && _waiting.TryDequeue(out var slot))
         {
             // The recovery of one slot usually finishes all slots of its proposal.
-            if (log.VoteOf(slot).Open is null)
+            if (parts.Log.VoteOf(slot) is { Open: null } dropped && parts.Holds.NoteFinished(slot, dropped.Ballot, ReleaseDelay))
             {
                 _due.Remove(slot);
             }
             else
             {
-                _recovering[slot] = recover(slot);
+                _recovering[slot] = RecoverAsync(slot);
             }
+        }
+    }
+
+    private async Task RecoverAsync(Slot slot)
+    {
+        var askedAt = parts.Holds.Now;
+        if (await recover(slot))
+        {
+            parts.Holds.NoteRecovery(slot, askedAt, ReleaseDelay);
         }
     }
 }

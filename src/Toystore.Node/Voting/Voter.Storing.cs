@@ -55,6 +55,10 @@ internal sealed partial class Voter
                 joined[index] < 0 ? await merging![index]
                 : group[joined[index]] == StoreWrite.Done ? VoteVerdict.Yes
                 : await MergeAsync(question, proposal, request.Durability);
+            if (verdict == VoteVerdict.Yes)
+            {
+                Release(question);
+            }
 
             // The records are stored in any case. They count for the leader only if no refill or successor can have missed them (rule 3).
             answers[index] = SlotAnswer.Of(

@@ -30,11 +30,17 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
     public bool Hears(NodeId leader) =>
         _heardAt.TryGetValue(leader, out var at) && parts.Time.GetElapsedTime(at) < HeardLately && parts.Leaders.CanReach(leader);
 
-    /// <summary>Answers a request to promise, vote, store or show votes.</summary>
+    /// <summary>Answers a request to promise, vote, store, show votes or release holds.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<PeerReply> AnswerAsync(PeerRequest.Votes request)
     {
         await loaded;
+        if (request.Kind == VoteKind.Release)
+        {
+            Array.ForEach(request.Each, Release);
+            return PeerReply.Here.Instance;
+        }
+
         if (parts.IsInDoubt())
         {
             return PeerReply.Overloaded.Instance;
@@ -130,12 +136,12 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
     private async ValueTask VoteAsync(PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
     {
         _heardAt[request.Leader] = parts.Time.GetTimestamp();
+        await CheckReadsAsync(request.Each, missing, answers);
         List<int>? growing = null,
             removing = null;
         for (var index = 0; index < answers.Length; index++)
         {
             var question = request.Each[index];
-            answers[index] ??= RefusalOf(question, missing) ?? (await MatchesAsync(question) ? null : SlotAnswer.Of(VoteVerdict.Differs));
             if (answers[index] is not null)
             {
                 continue;

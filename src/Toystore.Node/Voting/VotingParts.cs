@@ -15,6 +15,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>The notices that wait for the next message to each owner.</summary>
     public FinishedNotices Notices { get; } = new(Coordination);
 
+    /// <summary>The holds on this node's keys.</summary>
+    public HeldKeys Holds => Coordination.Replica.Holds;
+
     /// <summary>The counters of elections and recoveries.</summary>
     public VotingMetrics Metrics { get; } = new();
 

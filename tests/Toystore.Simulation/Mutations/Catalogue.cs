@@ -30,6 +30,7 @@ internal static class Catalogue
             BackupMutations.All,
             PartitionMutations.All,
             VotingMutations.All,
+            HoldMutations.All,
             HubMutations.All,
             SharedBatchMutations.All,
             OrderMutations.All,

@@ -85,15 +85,11 @@ internal static class WriteMutations
             "condition-checked-by-too-few",
             "A conditional write reads R owners where R + W > N does not hold.",
             new Edit(
-                Conditional,
-                "ReadsNeeded => Cluster.Ring.QuorumsOf(Slot).Strict.Reads;",
-                "ReadsNeeded => IsPlanted ? Cluster.Ring.QuorumsOf(Slot).Reads : Cluster.Ring.QuorumsOf(Slot).Strict.Reads;"
+                "src/Toystore.Node/Rounds/KeyOpener.cs",
+                "var needed =",
+                "var needed = IsPlanted ? cluster.Ring.QuorumsOf(Slot.Of(key)).Reads :"
             ),
-            new Edit(
-                Digests,
-                "var needed = cluster.Ring.QuorumsOf(slot).Strict.Reads;",
-                "var needed = IsPlanted ? cluster.Ring.QuorumsOf(slot).Reads : cluster.Ring.QuorumsOf(slot).Strict.Reads;"
-            )
+            new Edit(Digests, "var needed =", "var needed = IsPlanted ? cluster.Ring.QuorumsOf(slot).Reads :")
         ),
         new(
             "conditional-write-moves-on",

@@ -230,6 +230,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.SentinelClient"/>.</summary>
     SentinelClient = 35,
 
+    /// <summary><see cref="PeerRequest.HoldKey"/>.</summary>
+    HoldKey = 36,
+
     /// <summary><see cref="PeerRequest.ReadLast"/> with a notice.</summary>
     ReadLastInOrder = 40,
 

@@ -353,6 +353,7 @@ internal abstract partial record PeerRequest
                     type
                         is not (
                             FrameType.ReadValue
+                            or FrameType.HoldKey
                             or FrameType.ReadContainer
                             or FrameType.ReadDigest
                             or FrameType.ReadLast

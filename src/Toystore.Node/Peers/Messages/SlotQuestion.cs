@@ -24,6 +24,9 @@ internal enum VoteKind : byte
 
     /// <summary>Show the latest vote to an owner that is being refilled.</summary>
     Copy,
+
+    /// <summary>End the holds of rounds that can never be chosen. From <see cref="ClusterLevel.OfOneOrder"/> on.</summary>
+    Release,
 }
 
 /// <summary>The options of a <see cref="SlotQuestion"/>.</summary>
@@ -64,6 +67,14 @@ internal sealed record SlotQuestion(Slot Slot, SlotVote Vote, VoteOptions Option
     /// <summary>The records as the leader has read them from its own copies. An owner whose records differ does not agree.</summary>
     public KeyDigest[] Digests { get; init; } = [];
 
+    /// <summary>
+    /// The rounds whose holds a store or a release ends (<see cref="HoldName.Round"/>). With digests, the first one holds their keys.
+    /// </summary>
+    public ulong[] Holds { get; init; } = [];
+
+    /// <summary>The earliest expiry that the leader has found ahead. Digests differ from then on. Sent only with holds.</summary>
+    public UnixTime? HoldBy { get; init; }
+
     /// <summary>See <see cref="Copies.Replica.ApplyTogetherAsync"/>. Only for the leader's own copies, and never sent.</summary>
     public Predicate<Key>? IsKnown { get; init; }
 
@@ -72,7 +83,7 @@ internal sealed record SlotQuestion(Slot Slot, SlotVote Vote, VoteOptions Option
     {
         get
         {
-            var bytes = 20 + VoteParts.SizeBound(Vote);
+            var bytes = 20 + (20 * Holds.Length) + VoteParts.SizeBound(Vote);
             foreach (var (key, _) in Digests)
             {
                 bytes += key.Length + 12;

@@ -15,6 +15,8 @@ internal abstract partial record PeerRequest
     /// <param name="Each">The slots.</param>
     public sealed record Votes(VoteKind Kind, NodeId Leader, SlotQuestion[] Each) : PeerRequest
     {
+        private const int NamesHolds = (int)VoteOptions.All + 1; // a bit beside a question's options
+
         /// <summary>The durability of votes and records.</summary>
         public Durability Durability { get; init; }
 
@@ -59,7 +61,7 @@ internal abstract partial record PeerRequest
             foreach (var each in Each)
             {
                 to.U16(each.Slot.Index);
-                to.U8((byte)each.Options);
+                to.U8((byte)((int)each.Options | (each.Holds.Length > 0 ? NamesHolds : 0)));
                 to.Vote(each.Vote, lists);
                 to.Number(each.Released.Value);
                 to.Count(each.Digests.Length);
@@ -68,12 +70,18 @@ internal abstract partial record PeerRequest
                     to.Key(key);
                     to.U64(digest);
                 }
+
+                if (each.Holds.Length > 0)
+                {
+                    WriteHolds(to, each.Holds);
+                    to.Number((ulong)(each.HoldBy?.Milliseconds ?? 0));
+                }
             }
         }
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
-            var (kind, leader) = ((VoteKind)from.U8((int)VoteKind.Copy), new NodeId(from.U64()));
+            var (kind, leader) = ((VoteKind)from.U8((int)VoteKind.Release), new NodeId(from.U64()));
             var (durability, fence) = ((Durability)from.U8((int)Durability.Os), from.Number());
             var finished = new FinishedProposal[from.Count(bytesEach: 4)];
             for (var index = 0; index < finished.Length; index++)
@@ -84,7 +92,7 @@ internal abstract partial record PeerRequest
             var (each, lists) = (new SlotQuestion[from.Count(bytesEach: 8)], new List<ProposedSlot[]>());
             for (var index = 0; index < each.Length; index++)
             {
-                var (slot, options) = (from.VotedSlot(), (VoteOptions)from.U8((int)VoteOptions.All));
+                var (slot, options) = (from.VotedSlot(), from.U8((int)VoteOptions.All | NamesHolds));
                 var (vote, released) = (from.Vote(lists), new NodeId(from.Number()));
                 var digests = from.Count(bytesEach: 10) is > 0 and var count ? new KeyDigest[count] : [];
                 for (var at = 0; at < digests.Length; at++)
@@ -92,7 +100,13 @@ internal abstract partial record PeerRequest
                     digests[at] = new KeyDigest(from.Key(), from.U64());
                 }
 
-                each[index] = new SlotQuestion(slot, vote, options) { Released = released, Digests = digests };
+                each[index] = new SlotQuestion(slot, vote, (VoteOptions)options & VoteOptions.All)
+                {
+                    Released = released,
+                    Digests = digests,
+                    Holds = (options & NamesHolds) == 0 ? [] : ReadHolds(ref from),
+                    HoldBy = (options & NamesHolds) != 0 && from.Number() is > 0 and var time ? new UnixTime((long)time) : null,
+                };
             }
 
             return new Votes(kind, leader, each)
@@ -101,6 +115,26 @@ internal abstract partial record PeerRequest
                 Fence = fence,
                 Finished = finished,
             };
+        }
+
+        private static void WriteHolds(ByteWriter to, ulong[] rounds)
+        {
+            to.Count(rounds.Length);
+            foreach (var round in rounds)
+            {
+                to.U64(round);
+            }
+        }
+
+        private static ulong[] ReadHolds(ref ByteReader from)
+        {
+            var rounds = new ulong[from.Count(bytesEach: 8)];
+            for (var index = 0; index < rounds.Length; index++)
+            {
+                rounds[index] = ReadRound(ref from);
+            }
+
+            return rounds;
         }
     }
 

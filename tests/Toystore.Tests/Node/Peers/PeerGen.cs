@@ -305,6 +305,7 @@ internal static class PeerGen
         Gen.Select(Key, Bytes, Gen.Bool, (key, jobs, acceptsStale) =>
             (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs) { AcceptsStale = acceptsStale }
         ),
+        VoteGen.Holds,
         VoteGen.Requests.Select(request => (PeerRequest)request),
         Gen.Select(Gen.ULong, Gen.Enum<LeaderRole>(), VoteGen.Requests, Bytes, Gen.Bool, (leader, role, votes, jobs, hasJobs) =>
             (PeerRequest)new PeerRequest.ToLeader(new NodeId(leader), role, hasJobs ? new PeerRequest.RunJobs(default, jobs) : votes)

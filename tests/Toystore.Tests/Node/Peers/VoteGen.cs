@@ -13,6 +13,7 @@ internal static class VoteGen
 {
     private static readonly Gen<Slot> Slots = Gen.UShort[0, Slot.Count - 1].Select(index => new Slot(index));
     private static readonly Gen<Key> Keys = Gen.Byte.Array[1, 20].Select(bytes => Key.From(bytes));
+    private static readonly Gen<ulong> Rounds = Gen.ULong[1, ulong.MaxValue];
     private static readonly Gen<NodeId> Nodes = Gen.ULong.Select(id => new NodeId(id));
 
     private static readonly Gen<SlotBallot> Ballots = Gen.Select(
@@ -40,8 +41,15 @@ internal static class VoteGen
         Gen.Int[0, (int)VoteOptions.All],
         Nodes,
         Gen.Select(Keys, Gen.ULong, (key, digest) => new KeyDigest(key, digest)).Array[0, 3],
-        (slot, vote, options, released, digests) =>
-            new SlotQuestion(slot, vote, (VoteOptions)options) { Released = released, Digests = digests }
+        Rounds.Array[0, 2],
+        (slot, vote, options, released, digests, holds) =>
+            new SlotQuestion(slot, vote, (VoteOptions)options)
+            {
+                Released = released,
+                Digests = digests,
+                Holds = holds,
+                HoldBy = holds.Length > 1 ? new UnixTime(1 + slot.Index) : null,
+            }
     );
 
     private static readonly Gen<SlotAnswer> Answers = Gen.OneOf(
@@ -72,6 +80,11 @@ internal static class VoteGen
                     Fence = fence,
                     Finished = finished,
                 }
+        );
+
+    public static Gen<PeerRequest> Holds { get; } =
+        Gen.Select(Keys, Rounds, Ballots, Gen.Bool, (key, round, ballot, fetches) =>
+            (PeerRequest)new PeerRequest.HoldKey(key, new HoldName(round, ballot), fetches)
         );
 
     public static Gen<PeerReply> Replies { get; } =

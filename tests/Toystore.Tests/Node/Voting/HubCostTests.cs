@@ -166,7 +166,8 @@ public sealed class HubCostTests
     }
 
     private static bool FetchesMany(PeerRequest request) =>
-        request is PeerRequest.Many many && many.Each.OfType<PeerRequest.ReadContainer>().Any();
+        request is PeerRequest.Many many
+        && many.Each.Any(static each => each is PeerRequest.ReadContainer or PeerRequest.HoldKey { Fetches: true });
 
     private static async Task<string> EnqueueAsync(TestCluster cluster, int node, string prefix) =>
         Asking.Text(

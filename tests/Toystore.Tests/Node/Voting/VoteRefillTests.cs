@@ -47,7 +47,7 @@ public sealed class VoteRefillTests
             {
                 cluster.Link(other, leader).Rule = static request => request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver;
                 cluster.Link(leader, other).Rule = request =>
-                    request is PeerRequest.ReadDigest or PeerRequest.ReadContainer
+                    request is PeerRequest.HoldKey or PeerRequest.ReadDigest or PeerRequest.ReadContainer
                     || (request is PeerRequest.Votes votes && (votes.Kind != VoteKind.Store || other == wiped || other == late))
                         ? Passage.Deliver
                         : Passage.Refuse;
@@ -124,9 +124,9 @@ public sealed class VoteRefillTests
             {
                 await cluster.AskAsync(owners[0], "incr {t}");
                 await cluster.StopAsync(owners[1]);
+                cluster.Fabric.Sent.Clear();
                 await cluster.StartWithAsync(owners[1], disk: null);
                 await cluster.PassAsync(20_000);
-                cluster.Fabric.Sent.Clear();
                 Assert.Equal("2", await cluster.AskAsync(owners[0], "incr {t}"));
                 Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise });
             }
@@ -230,7 +230,7 @@ public sealed class VoteRefillTests
                     {
                         PeerRequest.Votes { Kind: VoteKind.Store } when other != rotten && other != late => Passage.Refuse,
                         PeerRequest.Votes { Kind: VoteKind.Propose } when other == rotten && !hasVoted => Passage.Refuse,
-                        PeerRequest.Votes or PeerRequest.ReadDigest or PeerRequest.ReadContainer => Passage.Deliver,
+                        PeerRequest.Votes or PeerRequest.HoldKey or PeerRequest.ReadDigest or PeerRequest.ReadContainer => Passage.Deliver,
                         _ => Passage.Refuse,
                     };
             }

@@ -40,6 +40,9 @@ internal sealed class Link
     /// <summary>How long a request is under way; no time by default.</summary>
     public Func<TimeSpan>? Delay { get; set; }
 
+    /// <summary>The time for which each request is held back before it travels; none by default.</summary>
+    public Func<PeerRequest, TimeSpan>? DelayOf { get; set; }
+
     /// <summary>What the sender believes of the way; null: that it is up unless the other node is not.</summary>
     public PeerState? Believed { get; set; }
 

@@ -132,6 +132,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
     private async Task<PeerReply> PassAsync(Link link, Passage passage, NodeId to, PeerCall call, CancellationToken cancellationToken)
     {
         await link.Gate;
+        await Task.Delay(link.DelayOf?.Invoke(call.Request) ?? TimeSpan.Zero, fabric.Time, CancellationToken.None);
         if (passage == Passage.BreakBefore)
         {
             return new PeerReply.Lost("connection reset");

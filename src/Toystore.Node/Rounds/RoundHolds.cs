@@ -1,0 +1,132 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>
+/// The slots in which one piece of work holds keys (docs/protocols/holds.md). Owners end these holds when they store the work's records.
+/// If there are none, or they can never be chosen, <see cref="End"/> does.
+/// </summary>
+/// <param name="name">The name of the holds.</param>
+/// <param name="first">The first of the slots.</param>
+internal sealed class RoundHolds(ulong name, Slot first)
+{
+    private const int CheckedExpiriesMax = 1000; // among many more keys, one might expire during every try
+
+    private int _keys;
+    private UnixTime? _holdBy;
+    private HashSet<Slot>? _slots; // null while there is only the first
+    private Proposal? _last;
+    private Proposal? _stored; // an earlier part of a large change
+
+    /// <summary>The name of the holds.</summary>
+    public ulong Name => name;
+
+    /// <summary>True if the last key that was added <see cref="Requests.DigestRead.MustNotExpire"/>.</summary>
+    public bool ChecksExpiries => _keys <= CheckedExpiriesMax;
+
+    /// <summary>True if a read may have asked other owners to hold a key.</summary>
+    public bool HasAskedOthers { get; set; }
+
+    /// <summary>
+    /// True if a batch writes, or has to read several keys at one moment. Other reads hold nothing, or the GETs of a hot key that have
+    /// become jobs would turn the next ones into jobs for ever.
+    /// </summary>
+    public static bool AreNeededBy(JobRequest request)
+    {
+        var (areAllPlain, haveOneKey) = (true, true);
+        foreach (var job in request.Jobs)
+        {
+            if (job.IsWrite || job.Keys is not [var key] || job.MayUseOtherKeys)
+            {
+                return true;
+            }
+
+            areAllPlain &= Job.CommandOf(job.Commands[0]).IsPlain(job.Commands[0]);
+            haveOneKey &= key == request.Jobs[0].Keys[0];
+        }
+
+        return !areAllPlain && !haveOneKey;
+    }
+
+    /// <summary>Adds a slot in which a key is about to be held.</summary>
+    public void Add(Slot slot)
+    {
+        _keys++;
+        if (slot != first)
+        {
+            (_slots ??= [first]).Add(slot);
+        }
+    }
+
+    /// <summary>Notes a record that the other owners hold only once the proposal arrives.</summary>
+    public void NoteSavedRead(Container record, TimeProvider time)
+    {
+        if (record.LastWrite?.ExpiresAt is { } expiry && (_holdBy is null || expiry < _holdBy) && expiry > UnixTime.From(time.GetUtcNow()))
+        {
+            _holdBy = expiry;
+        }
+    }
+
+    /// <summary>Names the holds in the work's next proposal.</summary>
+    public void AddTo(Proposal proposal)
+    {
+        proposal.Holds = [name];
+        proposal.HoldBy = _holdBy;
+        _stored = _last;
+        _last = proposal;
+    }
+
+    /// <summary>Ends the holds, except in the slots of a proposal that is stored or may still be.</summary>
+    public void End(LeaderParts parts, ClusterSnapshot cluster)
+    {
+        var pending = _last is { Prospect: Prospect.MayBeChosen } ? _last : _stored;
+        var areAtOthers = HasAskedOthers || _last is { Prospect: not Prospect.NotProposed };
+        Dictionary<NodeId, List<SlotQuestion>>? releases = null;
+        if (_slots is null)
+        {
+            if (pending?.HasPartIn(first) != true)
+            {
+                Release(first);
+            }
+        }
+        else
+        {
+            pending?.Parts.ForEach(part => _slots.Remove(part.Slot));
+            foreach (var slot in _slots)
+            {
+                Release(slot);
+            }
+        }
+
+        if (releases is not null)
+        {
+            foreach (var (owner, questions) in releases)
+            {
+                parts.Releases.Send(owner, questions);
+            }
+        }
+
+        void Release(Slot slot)
+        {
+            foreach (var owner in cluster.Ring.AllOwners(slot))
+            {
+                if (owner == cluster.Self)
+                {
+                    parts.Coordination.Replica.Holds.Release(slot, name);
+                }
+                else if (areAtOthers)
+                {
+                    releases ??= [];
+                    releases.TryAdd(owner, []);
+                    releases[owner].Add(new SlotQuestion(slot, default) { Holds = [name] });
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using Toystore.Core;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Voting;
+
+/// <summary>
+/// Tells other owners to end the holds of rounds that store nothing. One message to each owner is under way at a time, for at most a
+/// timeout, and the releases that come meanwhile share the next. One that is lost costs an empty proposal (<see cref="VoteUpkeep"/>). Safe
+/// to call from any thread.
+/// </summary>
+internal sealed class HoldReleases(CoordinationParts parts)
+{
+    private readonly Lock _lock = new(); // guards the field below
+    private readonly Dictionary<NodeId, List<SlotQuestion>> _waiting = []; // for each owner to which a message is under way
+
+    /// <summary>Sends releases to an owner as soon as possible.</summary>
+    public void Send(NodeId owner, List<SlotQuestion> releases)
+    {
+        lock (_lock)
+        {
+            if (!_waiting.TryAdd(owner, releases))
+            {
+                _waiting[owner].AddRange(releases);
+                return;
+            }
+        }
+
+        _ = SendAllAsync(owner);
+    }
+
+    private async Unawaited SendAllAsync(NodeId owner)
+    {
+        while (Take(owner) is { Length: > 0 } releases)
+        {
+            var cluster = parts.Cluster.Now;
+            if (cluster.IsMember(owner) && !parts.IsClosed)
+            {
+                var request = new PeerRequest.Votes(VoteKind.Release, cluster.Self, releases);
+                var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
+                await parts.Peers.CallAsync(
+                    owner,
+                    cluster.EpochFor(default, ClusterLevel.OfOneOrder),
+                    request,
+                    deadline,
+                    CancellationToken.None
+                );
+            }
+        }
+    }
+
+    private SlotQuestion[] Take(NodeId owner)
+    {
+        lock (_lock)
+        {
+            SlotQuestion[] taken = [.. _waiting[owner]];
+            _waiting[owner].Clear();
+            if (taken.Length == 0)
+            {
+                _waiting.Remove(owner);
+            }
+
+            return taken;
+        }
+    }
+}

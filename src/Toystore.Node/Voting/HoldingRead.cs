@@ -1,0 +1,170 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Voting;
+
+/// <summary>
+/// A round's read of one key that <see cref="DigestReads"/> could not confirm. It asks all owners to hold the key, and then reads it at
+/// those that do (docs/protocols/holds.md, rule 1). For one use.
+/// </summary>
+/// <remarks>
+/// Other owners must not take part. Say that a SET has notices at B and C, and the round holds at A and B. Only B has waited for the SET,
+/// so a read of A and C would miss it.
+/// </remarks>
+internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster, Key key, HoldName hold)
+{
+    private readonly StoreKey _place = StoreKey.Data(key);
+    private readonly BatchCalls _calls = new(parts, cluster);
+    private Task<bool>? _own; // null if this node is no owner
+
+    /// <summary>The number of owners that have just answered another read. If they are enough, late owners are only busy.</summary>
+    public int OwnersUp { get; init; }
+
+    private Slot Slot => _place.Slot;
+
+    private OwnerSet Readable => OwnerSet.First(cluster.Ring.Owners(Slot).Length);
+
+    private int ReadsNeeded => DigestReads.HoldersNeeded(cluster, Slot);
+
+    /// <summary>Returns the time for which a new hold waits for plain writes that are under way.</summary>
+    public static TimeSpan NoticeWaitOf(CoordinationParts parts) => parts.Limits.Timeout / 10;
+
+    /// <summary>Holds and reads the key. Each step gets a third of the time that is left.</summary>
+    public async Task<QuorumReading> RunAsync(Deadline deadline)
+    {
+        if (coordinator.TooFew(cluster, Slot, VotingParts.VotesNeeded(cluster, Slot), sloppy: false) is not null)
+        {
+            return Failure();
+        }
+
+        if (deadline.HasPassed(parts.Time))
+        {
+            return Failure() with { Transient = Refusals.LateRequest };
+        }
+
+        var due = NextStep();
+        Ask(due);
+        await _calls.UntilAsync(due, CanRead);
+        var holders = Holders();
+        if (!IsQuorum(holders))
+        {
+            return Failure();
+        }
+
+        var reading = TryConfirmOwnCopy() ?? await ReadAtAsync(holders, NextStep());
+        if (reading.Container is not null || reading.Newer.IsThere)
+        {
+            return reading;
+        }
+
+        // One of the first holders has failed, and a later one may take its place.
+        await _calls.UntilAsync(due);
+        return Holders().Count > holders.Count ? await ReadAtAsync(Holders(), NextStep()) : reading;
+
+        Deadline NextStep() => Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+    }
+
+    private void Ask(Deadline due)
+    {
+        var request = new PeerRequest.HoldKey(key, hold, Fetches: false);
+        foreach (var owner in cluster.Ring.AllOwners(Slot))
+        {
+            if (owner != cluster.Self)
+            {
+                _calls.Add(owner, Slot, request);
+            }
+        }
+
+        _calls.Send(due);
+        if (cluster.Owns(Slot))
+        {
+            _own = parts.Replica.Holds.HoldAsync(_place, hold, NoticeWaitOf(parts)).AsTask();
+            _calls.Follow(_own);
+        }
+    }
+
+    // This node's copy is always waited for, since a write is refused if it has missed anything there (atomic.md, rule 11).
+    private bool CanRead()
+    {
+        var knowing = OwnersWith(static reply => reply is PeerReply.HeldDigest { Unknowing: false });
+        return _own is null or { IsCompleted: true } && IsQuorum(Holders()) && (knowing & Readable).Count >= ReadsNeeded;
+    }
+
+    private bool IsQuorum(OwnerSet owners) =>
+        VotingParts.VotesNeeded(cluster, Slot).Missing(owners) == 0 && (owners & Readable).Count >= ReadsNeeded;
+
+    private OwnerSet Holders() => OwnersWith(static reply => reply is PeerReply.HeldDigest);
+
+    // Returns the other owners with such a reply, and this node if it holds the key.
+    private OwnerSet OwnersWith(Func<PeerReply?, bool> suits)
+    {
+        var owners = default(OwnerSet);
+        for (var call = 0; call < _calls.Count; call++)
+        {
+            if (suits(_calls[call].Reply))
+            {
+                owners.Add(cluster.Ring.AllOwners(Slot).IndexOf(_calls[call].To));
+            }
+        }
+
+        if (_own is { IsCompletedSuccessfully: true, Result: true })
+        {
+            owners.Add(cluster.PositionOfSelf(Slot));
+        }
+
+        return owners;
+    }
+
+    // Saves the second round trip if the holders have answered with the digest of this node's copy.
+    private QuorumReading? TryConfirmOwnCopy() =>
+        _own is { IsCompleted: true }
+        && cluster.Ring.IsSettled(Slot)
+        && parts.Replica.PeekKnown(_place) is { } own
+        && parts.Cluster.IsSince(Slot, parts.Cluster.SinceUnder(cluster, Slot))
+        && IsQuorum(OwnersWith(reply => reply is PeerReply.HeldDigest { Unknowing: false } other && other.Digest == own.Digest))
+            ? new QuorumReading(own, ReadsNeeded, 0, "")
+            : null;
+
+    private async Task<QuorumReading> ReadAtAsync(OwnerSet holders, Deadline due)
+    {
+        var reading = await coordinator.Reader.ReadAsync(
+            cluster,
+            key,
+            ReadsNeeded,
+            sloppy: false,
+            due,
+            CancellationToken.None,
+            without: Readable - holders
+        );
+        return reading with { IsBehindOwn = false }; // a strict read leaves this node out only if it is no holder
+    }
+
+    private QuorumReading Failure()
+    {
+        var newer = default(Newer);
+        for (var call = 0; call < _calls.Count && !newer.IsThere; call++)
+        {
+            newer = _calls[call].Reply is PeerReply.StaleEpoch(var theirs) ? Newer.Of(cluster, _calls[call].To, theirs) : default;
+        }
+
+        var reached = OwnersWith(reply =>
+            reply is PeerReply.HeldDigest or PeerReply.Overloaded || (reply is null or PeerReply.Lost && OwnersUp >= ReadsNeeded)
+        );
+        if (_own is { IsCompleted: false })
+        {
+            reached.Add(cluster.PositionOfSelf(Slot));
+        }
+
+        return new QuorumReading(null, Holders().Count, 0, "too few owners could hold the key")
+        {
+            Newer = newer,
+            Transient = IsQuorum(reached) ? Refusals.OwnersOverloaded : null,
+        };
+    }
+}
