@@ -7,6 +7,8 @@ namespace Toystore.Node.Rounds;
 /// <content>Skips the jobs of a shared batch that would hold up the others, or that cannot run here (docs/protocols/rounds.md).</content>
 internal sealed partial class CommandWork
 {
+    private const int SharedReadBytesMax = 32 << 10; // of a reply, which the receipt of other jobs would store at each owner
+
     // Returns false, with the batch answered, if all of it belongs to another node, or if its receipt cannot be stored here.
     private bool TryAdmitShared(JobRequest request)
     {
@@ -42,8 +44,16 @@ internal sealed partial class CommandWork
     // A job that could not have run anyway is told so at once, which saves it a try.
     private Reply ReplyOfSkipped(JobRequest request, Job job) => IsAdmitted(request, job) ? JobBatch.Again : JobBatch.Alone;
 
-    // A script that has met a busy slot at the hub only has to line up again.
-    private bool HasToGoAlone(JobOutcome outcome) => outcome.HasReplied ? MayComeAgain(outcome.Reply) : !Authority.HasMetBusySlots;
+    // Decides for a job that has changed nothing.
+    private bool HasToGoAlone(JobRequest request, Job job, JobOutcome outcome)
+    {
+        if (!outcome.HasReplied)
+        {
+            return !Authority.HasMetBusySlots; // a script that has met a busy slot at the hub only has to line up again
+        }
+
+        return MayComeAgain(job, outcome.Reply) || (request.Receipt is not null && JobCodec.SizeBound(outcome.Reply) > SharedReadBytesMax);
+    }
 
     private void Skip(JobRequest request, Job job, Reply reply, ref SkippedJobs? skipped)
     {

@@ -86,7 +86,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         foreach (var request in _requests)
         {
             // A script without keys waits in the line of some slot, which it may never use.
-            foreach (var slot in Array.TrueForAll(request.Jobs, NamesItsSlots) ? request.Slots : [])
+            foreach (var slot in request.IsShared || Array.TrueForAll(request.Jobs, NamesItsSlots) ? request.Slots : [])
             {
                 if (Queues!.BelongsToHub(request.IsShared ? slot : request.Slot, request.Role))
                 {
@@ -120,7 +120,8 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         // A short request, such as an APPEND, may have a large string written.
         if (_round.Opened.AwaitsLargeString() && _requests.Exists(static request => request.IsWrite))
         {
-            _round.WritesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(_round.Deadline.Remaining(Time) / 4, Time));
+            var wait = IsShared ? WorkQueues.SharedWaitMax : _round.Deadline.Remaining(Time) / 4;
+            _round.WritesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(wait, Time));
             if (!_round.WritesLarge)
             {
                 return Ending.RunAgain;
@@ -156,7 +157,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                 var before = _keys.Journal.Count;
                 var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax || stopAt?.HasPassed(Time) == true;
                 var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
-                if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(outcome))
+                if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(request, job, outcome))
                 {
                     Skip(request, job, JobBatch.Alone, ref skipped);
                     continue;
@@ -172,7 +173,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                     break;
                 }
 
-                if (Authority.Cluster.HasOneOrder && MayComeAgain(outcome.Reply))
+                if (Authority.Cluster.HasOneOrder && MayComeAgain(job, outcome.Reply))
                 {
                     break;
                 }
@@ -231,10 +232,14 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     }
 
     // The sender may fetch the job's other keys, or split it among the slots that have a majority. Later jobs must not overtake it.
-    private bool MayComeAgain(Reply reply) =>
+    private bool MayComeAgain(Job job, Reply reply) =>
         reply is Reply.Needs
         || JobRunner.IsTooLarge(reply)
-        || (Authority.SpansSlots && reply is Reply.Error { Cause: ErrorCause.Unavailable });
+        || (
+            reply is Reply.Error { Cause: ErrorCause.Unavailable }
+            && Authority.SpansSlots
+            && !(job.IsScriptOrTransaction && job.NeedsBallot)
+        );
 
     // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
     private Deadline Admit(RoundStart round)

@@ -12,7 +12,7 @@ namespace Toystore.Node.Rounds;
 /// </summary>
 internal sealed class SharedBallots(LeaderParts parts, ClusterSnapshot cluster, RoundWork work) : ManyBallots(parts, cluster, work, default)
 {
-    private readonly bool _hasQuorum = parts.Leads.CanReachQuorum(cluster, work.Slot);
+    private readonly bool _hasQuorum = parts.Leads.TooFew(cluster, work.Slot) is null;
 
     /// <inheritdoc/>
     public override Admission Admit(JobRequest request, Job job, Slot slot) =>

@@ -10,7 +10,8 @@ namespace Toystore.Node.Rounds;
 /// </content>
 internal sealed partial class WorkQueues
 {
-    private static readonly TimeSpan BetweenSweepsMax = TimeSpan.FromMilliseconds(50);
+    /// <summary>The time after which a shared batch stops waiting for the sake of some of its jobs.</summary>
+    public static readonly TimeSpan SharedWaitMax = TimeSpan.FromMilliseconds(50);
 
     private bool _isSweepScheduled;
     private long _lastOldNumber; // of the last work that was there when the sweep was scheduled
@@ -62,7 +63,7 @@ internal sealed partial class WorkQueues
 
     private bool IsLate(JobRequest request) => !request.HasTimeToRun(parts, Time.GetTimestamp());
 
-    // This method and those below it require the lock. Shared work is never long, so waiting for it is a matter of load.
+    // This method and those below it require the lock. Shared work runs no long job, so waiting for it is a matter of load.
     private bool IsStuck(SlotLine line) =>
         line.Waiting is [var first, ..] && (line.Holder ?? first) is { IsShared: false } ahead && ahead.Number <= _lastOldNumber;
 
@@ -73,7 +74,7 @@ internal sealed partial class WorkQueues
             _isSweepScheduled = true;
             _lastOldNumber = _lastNumber;
             var pause = parts.Limits.Timeout / 16;
-            parts.Wheel.Schedule(this, Deadline.After(pause < BetweenSweepsMax ? pause : BetweenSweepsMax, Time));
+            parts.Wheel.Schedule(this, Deadline.After(pause < SharedWaitMax ? pause : SharedWaitMax, Time));
         }
     }
 

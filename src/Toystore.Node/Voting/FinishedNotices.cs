@@ -49,6 +49,20 @@ internal sealed class FinishedNotices(CoordinationParts parts)
         }
     }
 
+    /// <summary>Sends the notices for an owner now.</summary>
+    public void Send(NodeId owner)
+    {
+        var cluster = parts.Cluster.Now;
+        if (Take(owner) is { Length: > 0 } finished && cluster.Ring.Member(owner) is not null && !parts.IsClosed)
+        {
+            var notice = new PeerRequest.Votes(VoteKind.Store, cluster.Self, []) { Finished = finished };
+            var epoch = cluster.EpochFor(default, ClusterLevel.OfBallots);
+            _ = parts
+                .Peers.CallAsync(owner, epoch, notice, Deadline.After(parts.Limits.Timeout, parts.Time), CancellationToken.None)
+                .AsTask();
+        }
+    }
+
     private async Unawaited SendLaterAsync()
     {
         await Task.Delay(DelayMax, parts.Time);
@@ -58,18 +72,6 @@ internal sealed class FinishedNotices(CoordinationParts parts)
             (owners, _isSending) = ([.. _waiting.Keys], false);
         }
 
-        var cluster = parts.Cluster.Now;
-        foreach (var owner in owners)
-        {
-            if (Take(owner) is { Length: > 0 } finished && cluster.Ring.Member(owner) is not null && !parts.IsClosed)
-            {
-                var notice = new PeerRequest.Votes(VoteKind.Store, cluster.Self, []) { Finished = finished };
-                var (epoch, deadline) = (
-                    cluster.EpochFor(default, ClusterLevel.OfBallots),
-                    Deadline.After(parts.Limits.Timeout, parts.Time)
-                );
-                _ = parts.Peers.CallAsync(owner, epoch, notice, deadline, CancellationToken.None).AsTask();
-            }
-        }
+        Array.ForEach(owners, Send);
     }
 }

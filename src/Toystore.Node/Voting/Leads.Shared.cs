@@ -42,25 +42,37 @@ internal sealed partial class Leads
     public bool MayShare(ClusterSnapshot cluster, Slot first, Slot slot) =>
         cluster.Owns(slot) && !queues.IsBorrowed(slot) && HaveSameOwners(cluster, first, slot);
 
-    /// <summary>True unless too few owners of a slot are known to be reachable.</summary>
-    public bool CanReachQuorum(ClusterSnapshot cluster, Slot slot) => parts.TooFew(cluster, slot) is null;
-
+    // The slots of a proposal are looked at together, since each look takes a step for each of them.
     private async Task<Dictionary<Slot, Claim>> RecoverSharedAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
-        var needed = NeededToRecover(cluster, slots.FindAll(slot => HasToRecover(cluster, slot)));
-        var others = await ElectAsync(cluster, needed, isForRecovery: true, deadline);
-        var plans = new RecoveryPlans(slot => Held(cluster, slot));
-        var claims = new Dictionary<Slot, Claim>();
-        foreach (var slot in slots)
+        var own = ByProposal().Select(static leads => leads.First().Slot).Where(slot => HasToRecover(cluster, slot));
+        var others = await ElectAsync(cluster, NeededToRecover(cluster, [.. own]), isForRecovery: true, deadline);
+        var claims = slots.ToDictionary(static slot => slot, static _ => (Claim)Refusals.NoLeader);
+        foreach (var leads in ByProposal())
         {
-            claims[slot] =
-                Held(cluster, slot) is not { } lead ? Refusals.NoLeader
-                : plans.Of(lead) is null ? ClaimWithoutPlan(cluster, lead, others)
-                : lead;
+            var hasPlan = leads.First().PlanRecovery(slot => Held(cluster, slot)) is not null;
+            var instead = hasPlan ? default : ClaimWithoutPlan(cluster, leads.First(), others);
+            foreach (var lead in leads)
+            {
+                claims[lead.Slot] = hasPlan ? lead : instead;
+            }
         }
 
         await RecoverAsync(cluster, claims, deadline);
+
+        // A ballot may have ended since the plan was made. That is worth another try, and no reason for a fallback.
+        foreach (var slot in slots.Where(slot => claims[slot].Refusal == Refusals.Interrupted))
+        {
+            claims[slot] = Refusals.NoLeader;
+        }
+
         return claims;
+
+        ILookup<(ulong? Name, ProposedSlot[] Slots), SlotLead> ByProposal() =>
+            slots
+                .Select(slot => Held(cluster, slot))
+                .OfType<SlotLead>()
+                .ToLookup(static lead => (lead.Found?.Open?.Name, lead.SlotsToRecover));
     }
 
     // True if this node has found a proposal for several slots in a slot, and is the one to recover it.
@@ -96,8 +108,8 @@ internal sealed partial class Leads
         }
 
         var results = Array.ConvertAll(lead.SlotsToRecover, other => others.GetValueOrDefault(other.Slot));
-        return Array.Exists(results, static result => result.Redirect is not null) ? Redirect.ToHub
-            : Array.Exists(results, static result => result.Refusal is { IsTransient: false }) ? Refusals.Interrupted
+        return Array.Exists(results, static result => result.Redirect is not null || result.Refusal is { IsTransient: false })
+            ? Redirect.ToHub
             : Refusals.NoLeader;
     }
 }

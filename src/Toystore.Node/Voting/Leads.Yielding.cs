@@ -23,9 +23,15 @@ internal sealed partial class Leads
         var kept = Array.ConvertAll(request.Each, question => Keeps(cluster, question, request.Leader, isLoan));
         var given = await Task.WhenAll(
             request.Each.Select(
-                (question, index) => kept[index] is null ? GiveUpAsync(cluster, question, request.Leader) : Task.FromResult(default(Given))
+                (question, index) =>
+                    kept[index] is null ? GiveUpAsync(cluster, question.Slot, request.Leader, isLoan) : Task.FromResult(default(Given))
             )
         );
+        if (cluster.HasOneOrder && !isLoan)
+        {
+            parts.Notices.Send(request.Leader); // or it would recover the last proposal, and take all its slots for that
+        }
+
         var answers = isLoan
             ? await LendAsync(cluster, request, kept, given, deadline)
             : Array.ConvertAll(kept, static answer => answer ?? SlotAnswer.Of(VoteVerdict.Yes));
@@ -72,19 +78,15 @@ internal sealed partial class Leads
         }
 
         var comesFirst = !isAskerSound || (uint)cluster.PositionOfSelf(slot) < (uint)cluster.Ring.AllOwners(slot).IndexOf(asker);
-        var isLeading = (comesFirst && ReadyFor(cluster, slot) is not null) || HasToRecover(cluster, slot);
+        var isRecovering = _electing.GetValueOrDefault(slot) || HasToRecover(cluster, slot);
+        var isLeading = isRecovering || (comesFirst && ReadyFor(cluster, slot) is not null);
         return !isForHub && isLeading && fitness.CanLead(slot) ? SlotAnswer.Of(VoteVerdict.Led) : null;
     }
 
-    // An owner that recovers a shared proposal cannot wait for this node's elections, since these may be waiting for it.
-    private Task<Given> GiveUpAsync(ClusterSnapshot cluster, SlotQuestion question, NodeId to)
+    // Another owner's election cannot wait for this node's, since two shared batches may each need a slot of the other.
+    private Task<Given> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to, bool isLoan)
     {
-        var slot = question.Slot;
-        return queues.BetweenRoundsAsync(
-            slot,
-            GiveUp,
-            passesUnopened: cluster.HasOneOrder && question.Options.HasFlag(VoteOptions.IsForHub)
-        );
+        return queues.BetweenRoundsAsync(slot, GiveUp, passesUnopened: cluster.HasOneOrder && !isLoan);
 
         Given GiveUp()
         {

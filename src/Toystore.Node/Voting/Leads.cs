@@ -18,7 +18,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     private static readonly TimeSpan BetweenElections = TimeSpan.FromMilliseconds(25);
 
     private readonly ConcurrentDictionary<Slot, bool> _wanted = new();
-    private readonly ConcurrentDictionary<Slot, bool> _electing = new();
+    private readonly ConcurrentDictionary<Slot, bool> _electing = new(); // true if the election is for the recovery of another slot
     private SlotLead?[]? _leads; // by slot
     private ClaimQueue? _elections;
     private ClaimQueue? _loans;
@@ -162,7 +162,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         {
             parts.Log.Observe(ballot.Number);
             claims[slot] = Held(cluster, slot) is { } lead && lead.Ballot > ballot ? lead : Refusals.NoLeader;
-            if (claims[slot].Lead is null && _electing.TryAdd(slot, true))
+            if (claims[slot].Lead is null && _electing.TryAdd(slot, isForRecovery))
             {
                 electing.Add(slot);
             }

@@ -60,19 +60,41 @@ public sealed class SharedBatchTests
     [InlineData(false, "alone 1 2 1")]
     [InlineData(true, "alone again again 1")]
     public void A_skipped_job_holds_back_its_client_if_all_slots_are_ordered(bool ordersAll, string replies) =>
+        Run(
+            async () =>
+            {
+                var (one, other, third) = (new ClientState(), new ClientState(), new ClientState());
+                Assert.Equal(
+                    replies,
+                    await SendAsync(Eval(Long, _a) with { Client = one }, Incr(_b, one), Incr(_b, other), Incr(_c, third))
+                );
+            },
+            ordersAll ? CommandOrder.All : CommandOrder.Slot
+        );
+
+    [Fact]
+    public void A_large_read_stays_out_of_the_receipt() =>
+        Run(async () => Assert.Equal("1 alone", await SendAsync(Incr(_a), Eval("return string.rep('x', 40000)", _b))));
+
+    [Fact]
+    public void A_script_without_keys_does_not_keep_the_hub_from_borrowing() =>
+        Run(async () =>
+            Assert.Equal(
+                "1 1 7",
+                await SendAsync(0, LeaderRole.Borrower, Incr(_a), Incr(_b), new Job([Words.Of("eval", "return 7", 0).Kept()]))
+            )
+        );
+
+    [Fact]
+    public void Two_owners_that_each_need_a_slot_of_the_other_do_not_wait_for_each_other() =>
         Run(async () =>
         {
-            if (ordersAll)
-            {
-                var topology = _cluster
-                    .Nodes[0]
-                    .Engine.Snapshot.Topology.With(new ClusterSettings(CommandOrder.All, WithoutMajority.Merge));
-                _cluster.Nodes.ForEach(node => node.Engine.Follow(topology));
-                await _cluster.PassAsync(100);
-            }
-
-            var (one, other, third) = (new ClientState(), new ClientState(), new ClientState());
-            Assert.Equal(replies, await SendAsync(Eval(Long, _a) with { Client = one }, Incr(_b, one), Incr(_b, other), Incr(_c, third)));
+            _cluster.Isolate(1);
+            await _cluster.PassAsync(1000);
+            Assert.Equal(("1", "1"), (await SendAsync(3, LeaderRole.Owner, Incr(_a)), await SendAsync(2, LeaderRole.Owner, Incr(_b))));
+            var both = Task.WhenAll(SendAsync(2, LeaderRole.Owner, Incr(_a), Incr(_b)), SendAsync(3, LeaderRole.Owner, Incr(_b), Incr(_a)));
+            await _cluster.PassAsync(100);
+            Assert.True(both.IsCompleted);
         });
 
     [Fact]
@@ -124,6 +146,7 @@ public sealed class SharedBatchTests
             await SetWithoutLeaderAsync(_b, "100");
             Assert.Equal("", await SendAsync(Incr(_a), Incr(_b), Incr(_c)));
             _cluster.Crash(1);
+            Assert.NotNull(_cluster.Nodes[2].Engine.Votes.VoteOf(Slot.Of(_a)).Open);
             Assert.Equal("0 100 0", await ValuesAsync());
         });
 
@@ -262,16 +285,23 @@ public sealed class SharedBatchTests
         return await sender.Network.CallAsync(leader, sender.Engine.Snapshot.Epoch, request, deadline, CancellationToken.None);
     }
 
-    private void Run(Func<Task> scenario) =>
-        TestCluster.Run(VotingWorld.Five with { Seams = seams => seams with { RunAside = RunAsideAsync } }, async cluster =>
-        {
-            _cluster = cluster;
-            (_a, _b, _c) = (KeyOf("a", 1, 2, 3), KeyOf("b", 1, 3, 2), KeyOf("c", 1, 3, 2));
-            Assert.Equal("0 0 0", await ValuesAsync());
-            await cluster.PassAsync(1000);
-            cluster.Fabric.Sent.Clear();
-            await scenario();
-        });
+    private void Run(Func<Task> scenario, CommandOrder order = CommandOrder.Slot) =>
+        TestCluster.Run(
+            VotingWorld.Five with
+            {
+                Settings = new ClusterSettings(order, WithoutMajority.Merge),
+                Seams = seams => seams with { RunAside = RunAsideAsync },
+            },
+            async cluster =>
+            {
+                _cluster = cluster;
+                (_a, _b, _c) = (KeyOf("a", 1, 2, 3), KeyOf("b", 1, 3, 2), KeyOf("c", 1, 3, 2));
+                Assert.Equal("0 0 0", await ValuesAsync());
+                await cluster.PassAsync(1000);
+                cluster.Fabric.Sent.Clear();
+                await scenario();
+            }
+        );
 
     private async Task RunAsideAsync(Action action)
     {
