@@ -119,12 +119,12 @@ internal static class Errors
 
     /// <summary>
     /// Returns the error for several writes: null if all were done, otherwise the first problem. The error also says if other writes were
-    /// done, or may have been.
+    /// done, or may have been. A delete that has counted no key has done nothing.
     /// </summary>
     public static Reply? OfSeveral(IReadOnlyList<Reply> replies) =>
         replies.FirstOrDefault(reply => reply is Reply.Error) switch
         {
-            Reply.Error(var problem) when replies.Any(reply => reply is not Reply.Error) => Of(
+            Reply.Error(var problem) when replies.Any(reply => reply is not (Reply.Error or Reply.Integer(0))) => Of(
                 ErrorCause.Unknown,
                 $"Some keys were written and some were not: {problem}"
             ),

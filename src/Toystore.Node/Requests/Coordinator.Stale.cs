@@ -30,7 +30,15 @@ internal sealed partial class Coordinator
                 .Where(cluster.IsMember)
                 .Select(owner => ReadKnownCopyAsync(cluster, key, owner, deadline, cancellationToken))
         );
-        var merged = copies.Aggregate(Container.Empty, static (all, copy) => all.Merge(copy));
+
+        // The quorum is there after all, so the read has only been slow.
+        var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
+        if (options.IsOrdered && copies.Count(static copy => copy is not null) >= needed)
+        {
+            return QuorumReader.Held.Failure(needed);
+        }
+
+        var merged = copies.Aggregate(Container.Empty, static (all, copy) => all.Merge(copy ?? Container.Empty));
         var shown = Shown(cluster, key, merged, options, standIns: 0);
         if (shown is ReadOutcome.NotFound)
         {
@@ -41,8 +49,8 @@ internal sealed partial class Coordinator
         return shown with { MayBeStale = true };
     }
 
-    // Returns an owner's copy; an empty one if the owner does not know the key, or does not answer in time.
-    private async Task<Container> ReadKnownCopyAsync(
+    // Returns an owner's copy; null if the owner does not know the key, or does not answer in time.
+    private async Task<Container?> ReadKnownCopyAsync(
         ClusterSnapshot cluster,
         Key key,
         NodeId owner,
@@ -55,13 +63,13 @@ internal sealed partial class Coordinator
         {
             var request = new PeerRequest.ReadContainer(key);
             var reply = await parts.Peers.CallAsync(owner, cluster.EpochOf(slot), request, deadline, cancellationToken);
-            return reply is PeerReply.Held { Unknowing: false } held ? held.Container : Container.Empty;
+            return reply is PeerReply.Held { Unknowing: false } held ? held.Container : null;
         }
 
         var reading = ReadOwnAsync(cluster, key);
         return await Alarm.EndsBeforeAsync(reading, deadline, parts.Wheel) && await reading is var own && Knows(cluster, slot, own)
             ? own.Container
-            : Container.Empty;
+            : null;
     }
 
     /// <summary>True if this node answers reads of a slot, and has lost nothing of a copy that it has just read.</summary>

@@ -50,12 +50,14 @@ internal sealed partial class Coordinator(CoordinationParts parts)
                 return new ReadOutcome.Invalid(problem);
             }
 
+            // Once the owners have answered, a round may extend the expiry of the value that they have shown.
+            DateTimeOffset? asked = options.IsOrdered ? parts.Time.GetUtcNow() : null;
             var reading = options.IsOrdered
                 ? await _reader.ReadInOrderAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken)
                 : await _reader.ReadAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken);
             if (reading.Container is { } container)
             {
-                return Shown(cluster, key, container, options, reading.StandIns);
+                return Shown(cluster, key, container, options, reading.StandIns, asked);
             }
 
             if (!reading.Newer.IsThere || await parts.LearnAsync(reading.Newer, deadline) is not { } newer)
@@ -266,10 +268,17 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     public async ValueTask<bool> IsOvertakenAsync(Newer newer, Deadline deadline) =>
         newer.IsThere && await parts.LearnAsync(newer, deadline) is not null;
 
-    private ReadOutcome Shown(ClusterSnapshot cluster, Key key, Container container, ReadOptions options, int standIns)
+    private ReadOutcome Shown(
+        ClusterSnapshot cluster,
+        Key key,
+        Container container,
+        ReadOptions options,
+        int standIns,
+        DateTimeOffset? at = null
+    )
     {
         var policy = options.Policy ?? cluster.Topology.PolicyFor(key);
-        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var now = UnixTime.From(at ?? parts.Time.GetUtcNow());
         var version = options.IsOrdered ? container.Digest : 0;
         if (Presentation.HeadOf(container, now) is not null)
         {

@@ -92,7 +92,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         if (self >= 0)
         {
             _asked.Add(self);
-            var hold = Write is null ? HoldState.Free : parts.Replica.Holds.TryNotice(StoreKey.Data(key), Write.Notice);
+            var hold = Write is null ? HoldState.Free : parts.Replica.Holds.StateOf(StoreKey.Data(key));
             AddAnswer(self, hold, knows: parts.Replica.Known?.Knows(_slot) != false);
         }
 
@@ -119,6 +119,13 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
         if (Write is not null)
         {
+            // This node's notice comes last, so that no round waits for it, or cancels it, while another owner is slow.
+            var needsOwn = reading.Notices == NoticeState.Left && self >= 0 && noticed.Has(self);
+            if (needsOwn && parts.Replica.Holds.TryNotice(StoreKey.Data(key), Write.Notice) != HoldState.Free)
+            {
+                reading = reading with { Notices = NoticeState.Held };
+            }
+
             Write.Noticed = reading.Notices == NoticeState.Left ? noticed : default;
             Write.Withdraw((noticed | unanswered) - Write.Noticed);
         }

@@ -17,6 +17,8 @@ namespace Toystore.Node.Requests;
 /// <param name="began">The timestamp before the first owner was asked.</param>
 internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot cluster, StoreKey place, long began)
 {
+    private readonly List<NodeId> _witnesses = []; // the owners that have said yes; guards itself
+
     /// <summary>The conditions under which the write may fall back.</summary>
     public required WriteOrder Order { get; init; }
 
@@ -54,8 +56,21 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
         return position >= 0 && Noticed.Has(position) ? Notice : PlainOrder.NoNotice;
     }
 
-    /// <summary>True if the copy of an owner that has given this verdict counts.</summary>
-    public bool Counts(NodeId owner, CopyCounts verdict) => verdict.IsEnough(IsPrompt) || FirstVerdictOf?.Invoke(owner) == CopyCounts.Yes;
+    /// <summary>
+    /// Takes an owner's verdict, and returns true if its copy counts. A write that is sent again finds no notice, so a yes is remembered.
+    /// </summary>
+    public bool AddVerdict(NodeId owner, CopyCounts verdict)
+    {
+        lock (_witnesses)
+        {
+            if (verdict == CopyCounts.Yes || FirstVerdictOf?.Invoke(owner) == CopyCounts.Yes)
+            {
+                _witnesses.Add(owner);
+            }
+
+            return _witnesses.Contains(owner) || verdict.IsEnough(IsPrompt);
+        }
+    }
 
     /// <summary>Ends this node's notice, and returns the verdict on its copy. See <see cref="PlainOrder.Judge"/>.</summary>
     public CopyCounts JudgeHere(bool isLast) => parts.Replica.Holds.Judge(place, NoticeAt(cluster.Self), Watch, isLast);

@@ -60,7 +60,8 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 /// </remarks>
 internal sealed class QuorumReader(CoordinationParts parts)
 {
-    private static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
+    /// <summary>The result of a read that has to go to the leader.</summary>
+    public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
 
     private readonly RecordHealing _healing = new(parts);
     private readonly ReadGatherings _gatherings = new(parts);
@@ -291,7 +292,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
     {
         if (state == ReadState.Hopeless)
         {
-            return order == ReadOrder.SecondTry;
+            return order == ReadOrder.SecondTry || (!read.Newer.IsThere && (read.HasHeardOwners || read.EndsAsHeld));
         }
 
         // Without a majority the read falls back, whatever is held.
@@ -390,7 +391,9 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 .DecideAsync();
         }
 
-        if (written is { IsUnordered: true, State: not WriteState.Done })
+        // A majority has answered this read, so it must not fall back. The caller can still leave out an owner that alone had room.
+        var hasFailed = written is { State: not WriteState.Done, Newer.IsThere: false };
+        if (ordered is not null && hasFailed && (written.IsUnordered || written.Refusal is not (StoreWrite.Full or StoreWrite.ReadOnly)))
         {
             return Held;
         }

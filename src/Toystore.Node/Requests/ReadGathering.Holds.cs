@@ -9,6 +9,7 @@ internal sealed partial class ReadGathering
     private ReadOrder _order;
 
     // Guarded by the lock, and constant once the read is decided.
+    private OwnerSet _knowing; // also those that have failed a second request
     private OwnerSet _held;
     private OwnerSet _unsure;
 
@@ -18,8 +19,14 @@ internal sealed partial class ReadGathering
     /// <summary>The owners that know the key, but not whether a round holds it.</summary>
     public OwnerSet Unsure => _unsure;
 
+    /// <summary>True if enough owners have answered, even if some then failed to send their containers.</summary>
+    public bool HasHeardOwners => _knowing.Count >= _needed;
+
     /// <summary>True if the owners that have answered would be enough with those that are overloaded.</summary>
-    public bool HasReachedOwners => _fold.Answers - _fold.StandIns + _overloaded.Count >= _needed;
+    public bool HasReachedOwners => (_knowing | _overloaded).Count >= _needed;
+
+    /// <summary>True if the read has to go to the leader, whatever the other owners say.</summary>
+    public bool EndsAsHeld => _order != ReadOrder.None && IsHeld && HasReachedOwners;
 
     // A stand-in knows no holds, so it is no hedge against an owner that is merely slow.
     private bool WaitsForOwners => _order != ReadOrder.None && _fold.Answers + _underway - CountSuspects() >= _needed;
@@ -33,6 +40,7 @@ internal sealed partial class ReadGathering
 
     private void AddHold(int owner, HoldState hold)
     {
+        _knowing.Add(owner);
         if (hold == HoldState.Held)
         {
             _held.Add(owner);

@@ -53,7 +53,7 @@ internal sealed partial class ReadGathering
         (_fold, _asked, _askedContainer, _askedTooLate, _underway) = (default, default, default, default, 0);
         (_hedged, _hedgeDue, _isLate, _expired, _decided) = (false, false, false, false, false);
         (_detail, _newer, _overloaded) = (null, default, default);
-        (_order, _held, _unsure) = (default, default, default);
+        (_order, _knowing, _held, _unsure) = (default, default, default, default);
         Reset();
     }
 }

@@ -258,7 +258,7 @@ internal sealed partial class ReadGathering : Gathering
             lock (_lock)
             {
                 var state = _fold.State;
-                if ((_expired || _newer.IsThere) && state is (ReadState.Pending or ReadState.NeedsContainers))
+                if ((_expired || _newer.IsThere || EndsAsHeld) && state is (ReadState.Pending or ReadState.NeedsContainers))
                 {
                     _decided = true;
                     return ReadState.Hopeless;
@@ -297,6 +297,9 @@ internal sealed partial class ReadGathering : Gathering
                 _parts.Counters.CountHedge();
             }
         }
+
+        // A read that heeds holds must not fall back while it has not asked every owner.
+        enough = enough && !(_isLate && _order != ReadOrder.None);
 
         // An owner that did not answer lately may not answer now either: another one, or a stand-in, is asked before the time is up.
         enough = enough && (!_hedged || _standIns == 0 || _fold.Answers + _underway - CountSuspects() >= _needed);
@@ -405,7 +408,11 @@ internal sealed partial class ReadGathering : Gathering
                     break;
                 case PeerReply.Held held:
                     AddContainer(owner, held.Container, held.Unknowing);
-                    AddHold(owner, held.Unknowing ? HoldState.Free : held.Hold);
+                    if (!held.Unknowing)
+                    {
+                        AddHold(owner, held.Hold);
+                    }
+
                     break;
                 case PeerReply.HeldDigest { Unknowing: false } digest:
                     _fold.AddDigest(owner, digest.Digest);

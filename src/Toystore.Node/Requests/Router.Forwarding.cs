@@ -323,7 +323,8 @@ internal sealed partial class Router
     {
         var (key, value, options) = write;
         var level =
-            options.DependsOnValue && snapshot.HasBallots ? ClusterLevel.OfBallots
+            options.Order != WriteOrder.Preferred ? ClusterLevel.OfOneOrder
+            : options.DependsOnValue && snapshot.HasBallots ? ClusterLevel.OfBallots
             : options.Policy == ConflictPolicy.Replace ? ClusterLevel.OfReplacing
             : (value ?? (options.Update as Update.Swap)?.By)?.ContentEncoding is not null ? ClusterLevel.OfContentEncodings
             : ClusterLevel.First;

@@ -14,6 +14,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed partial class Router
 {
+    private static readonly TimeSpan UntilNextLeader = TimeSpan.FromMilliseconds(20);
+
     private static ReadOptions OptionsOfRedis(ClusterSnapshot snapshot, Key key, ReadOptions options)
     {
         options = snapshot.RefusesWithoutMajority ? options with { Sloppy = false } : options;
@@ -93,12 +95,16 @@ internal sealed partial class Router
     {
         var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
         var outcome = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
-        if (
-            outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal
-            || (refusal.IsTransient && parts.ReachesMajority(snapshot, slot))
-        )
+        if (outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
         {
             return outcome;
+        }
+
+        // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
+        if (outcome != Refusals.Interrupted && outcome != Refusals.Refilling && parts.ReachesMajority(snapshot, slot))
+        {
+            await Task.Delay(UntilNextLeader, parts.Time);
+            return deadline.HasPassed(parts.Time) ? outcome : null;
         }
 
         // The leader may have used up the time on finding that the owners are away.

@@ -48,7 +48,7 @@ internal sealed partial class WriteGathering
 
     private void AddVerdict(int owner, CopyCounts verdict)
     {
-        if (Ordered?.Counts(_cluster.Ring.AllOwners(_slot)[owner], verdict) == true)
+        if (Ordered?.AddVerdict(_cluster.Ring.AllOwners(_slot)[owner], verdict) == true)
         {
             _counted.Add(owner);
         }

@@ -414,19 +414,25 @@ internal sealed partial class WriteGathering : Gathering
         }
 
         var held = await _parts.Replica.ReadRecordAsync(request.Key, CancellationToken.None);
-        return _cluster.PositionOfSelf(_slot) < 0 || held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
-            ? new PeerReply.Stale(stamp)
-            : await _parts.Peers.CallAsync(
-                node,
-                _cluster.EpochOf(_slot, held.Container.Level),
-                request with
-                {
-                    Container = held.Container,
-                    Stamp = stamp,
-                },
-                _deadline,
-                CancellationToken.None
-            );
+        var reply =
+            _cluster.PositionOfSelf(_slot) < 0 || held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
+                ? new PeerReply.Stale(stamp)
+                : await _parts.Peers.CallAsync(
+                    node,
+                    _cluster.EpochOf(_slot, held.Container.Level),
+                    request with
+                    {
+                        Container = held.Container,
+                        Stamp = stamp,
+                    },
+                    _deadline,
+                    CancellationToken.None
+                );
+
+        // The owner has looked for a higher dot than that of the newer copy, which may itself be from a round that has missed the write.
+        return reply is PeerReply.Stored { Counts: CopyCounts.IfPrompt } && !PlainOrder.IsLast(request.Container, held.Container)
+            ? PeerReply.Stored.Of(CopyCounts.No)
+            : reply;
     }
 
     private void AddStale(int owner, ulong stamp)

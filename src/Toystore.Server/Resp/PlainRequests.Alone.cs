@@ -80,6 +80,7 @@ internal sealed partial class PlainRequests
     private Task<Reply>? ReadAlone(int first, RespSession session)
     {
         var reads = CollectionsMarshal.AsSpan(_entries)[first..NextRequest(first)];
+        var areConfirmed = AreConfirmed(first); // before all else, since a late answer may arrive at any moment
         var (areDone, found) = (true, 0);
         List<Task<Reply>>? earlier = null;
         foreach (ref readonly var read in reads)
@@ -97,7 +98,7 @@ internal sealed partial class PlainRequests
             }
         }
 
-        if (earlier is null && (areDone || AreConfirmed(first)))
+        if (earlier is null && areConfirmed)
         {
             return areDone ? null : Task.FromResult<Reply>(new Reply.Integer(found));
         }

@@ -24,6 +24,7 @@ internal static class Catalogue
             ChangeMutations.All,
             LevelMutations.All,
             ReplaceMutations.All,
+            PlainMutations.All,
             BatchMutations.All,
             CollectionMutations.All,
             CounterMutations.All,

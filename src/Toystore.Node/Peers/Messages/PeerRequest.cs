@@ -430,9 +430,10 @@ internal abstract partial record PeerRequest
         internal override string SpanName => "coordinate.write";
 
         internal override int Level =>
-            Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null }
+            Options.Order != WriteOrder.Preferred ? ClusterLevel.OfOneOrder
+            : Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null }
                 ? ClusterLevel.OfContentEncodings
-                : ClusterLevel.First;
+            : ClusterLevel.First;
 
         internal override void Write(FrameWriter to)
         {

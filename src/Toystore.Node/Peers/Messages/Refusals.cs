@@ -26,6 +26,12 @@ internal static class Refusals
         "An interrupted transaction has used the key's slot, and another slot whose owners cannot be reached; nothing was done. Try again when more nodes are up."
     );
 
+    /// <summary>The refusal of an atomic operation whose slot has too few owners that may vote.</summary>
+    public static readonly WriteOutcome.NotDone Refilling = new(
+        NotDoneReason.Unavailable,
+        "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."
+    );
+
     /// <summary>The refusal of a plain request whose key a round holds. The request has to go to the leader.</summary>
     public static readonly WriteOutcome.NotDone Held = Transient("An atomic operation is using the key; nothing was done.");
 

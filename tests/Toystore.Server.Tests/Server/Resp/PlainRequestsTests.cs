@@ -142,7 +142,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     [InlineData("MSET a 1 b", "-ERR", "")]
     [InlineData("MSET a 1 refused LARGE", "-UNKNOWN Some keys were written", "a refused")]
     [InlineData("MSET refused LARGE failed LARGE", "-UNKNOWN", "refused failed")]
-    [InlineData("MSET failed 1 b LARGE", "-UNKNOWN", "failed")]
+    [InlineData("MSET failed 1 b LARGE", "-UNKNOWN", "failed b")]
     public async Task No_key_of_an_MSET_is_written_twice_and_none_of_a_wrong_one(string request, string reply, string written)
     {
         await using var client = _server.Connect();
