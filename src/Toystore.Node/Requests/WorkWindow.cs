@@ -9,8 +9,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A call is one batch of a slot's jobs, or one conditional write. So a slot with a long script takes one place, however many jobs wait
-/// for it. As in TCP, the window grows while calls wait and replies are quick, and shrinks when replies are slow.
+/// A call is a conditional write, or a batch of jobs, which takes a place for each slot. So a slot with a long script takes one place,
+/// however many jobs wait for it. As in TCP, the window grows while it is the limit and replies are quick, and shrinks when they are slow.
 /// </para>
 /// <para>
 /// Slots with the same owners and leader fail together, so they share a <em>lane</em>. A free place goes to the lane with the fewest
@@ -38,15 +38,23 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
     /// <summary>The number of calls that have had to wait.</summary>
     public long Waits => Volatile.Read(ref _waits);
 
-    /// <summary>Returns the lane of a slot, or of the hub.</summary>
-    public static ulong LaneOf(ClusterSnapshot cluster, Slot? slot)
-    {
-        if (slot is null)
-        {
-            return 0;
-        }
+    /// <summary>True if no call is under way.</summary>
+    public bool IsIdle => Volatile.Read(ref _underway) == 0;
 
-        var owners = cluster.Ring.Owners(slot.Value);
+    /// <summary>The places that a caller may <see cref="Add"/>: never the whole window, and enough for a batch even if it is full.</summary>
+    public int PlacesForTurn
+    {
+        get
+        {
+            var size = (int)Volatile.Read(ref _size);
+            return Math.Clamp(size - Volatile.Read(ref _underway), size / 4, size * 3 / 4);
+        }
+    }
+
+    /// <summary>Returns the lane of a slot. That of the hub is 0.</summary>
+    public static ulong LaneOf(ClusterSnapshot cluster, Slot slot)
+    {
+        var owners = cluster.Ring.Owners(slot);
         var lane = owners[0].Value;
         foreach (var owner in owners)
         {
@@ -98,6 +106,30 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
         }
     }
 
+    /// <summary>Gives a caller that has a place several more, which it has to <see cref="Leave"/> as one.</summary>
+    public Place Add(Place place, int count)
+    {
+        if (place.Lane is not { } lane)
+        {
+            return place;
+        }
+
+        lock (_lock)
+        {
+            lane.Underway += count;
+            _underway += count;
+            if (2 * _underway >= InitialSize)
+            {
+                _busyAt = place.GrantedAt;
+            }
+        }
+
+        return place with
+        {
+            Count = count,
+        };
+    }
+
     /// <summary>Frees a place, if it was granted. <paramref name="hasSucceeded"/>: true if a leader has carried out the call.</summary>
     public void Leave(Place place, bool hasSucceeded)
     {
@@ -110,9 +142,9 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
         List<Waiter>? resumed = null;
         lock (_lock)
         {
-            lane.Underway--;
-            _underway--;
-            Resize(time.GetElapsedTime(place.GrantedAt, now), hasSucceeded);
+            lane.Underway -= place.Count;
+            _underway -= place.Count;
+            Resize(time.GetElapsedTime(place.GrantedAt, now), place, hasSucceeded);
             while (HasStalledWaiter(lane, now))
             {
                 (resumed ??= []).Add(TakeWaiter(lane, now));
@@ -145,15 +177,16 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
         lane.Waiting.TryPeek(out var first) && time.GetElapsedTime(Math.Max(first.Since, lane.SucceededAt), now) > 2 * timeout;
 
     // A whole window of replies halves the size, adds a quarter, or doubles it. One step of a vote may take half of the timeout.
-    private void Resize(TimeSpan took, bool hasSucceeded)
+    private void Resize(TimeSpan took, Place place, bool hasSucceeded)
     {
+        var places = place.Count;
         if (took > timeout / 4)
         {
-            _size = Math.Max(SizeMin, _size - 0.5);
+            _size = Math.Max(SizeMin, _size - (0.5 * places));
         }
-        else if (hasSucceeded && _backlogged.Count > 0)
+        else if (hasSucceeded && (_backlogged.Count > 0 || place.GrantedAt > place.AskedAt || 2 * places >= _size))
         {
-            _size = Math.Min(SizeMax, _size + (took > timeout / 16 ? 0.25 : 1));
+            _size = Math.Min(SizeMax, _size + (places * (took > timeout / 16 ? 0.25 : 1)));
         }
     }
 
@@ -182,7 +215,7 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
     }
 
     /// <summary>A place in the window, with the timestamps of the wait for it. The default is a place that was not granted.</summary>
-    internal readonly record struct Place(Lane? Lane, long AskedAt, long GrantedAt)
+    internal readonly record struct Place(Lane? Lane, long AskedAt, long GrantedAt, int Count = 1)
     {
         /// <summary>True if the call may begin.</summary>
         public bool IsGranted => Lane is not null;
@@ -194,7 +227,7 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
         /// <summary>The calls that wait, oldest first.</summary>
         public Queue<Waiter> Waiting { get; } = [];
 
-        /// <summary>The number of calls that have a place.</summary>
+        /// <summary>The number of places that its calls have.</summary>
         public int Underway { get; set; }
 
         /// <summary>The timestamp at which a call last succeeded.</summary>

@@ -1,5 +1,5 @@
 using Toystore.Commands;
-using Toystore.Core.Placement;
+using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -11,6 +11,7 @@ internal sealed partial class JobRouter
 {
     private static readonly TimeSpan BetweenQuestions = TimeSpan.FromMilliseconds(20);
 
+    private readonly Lock _lock = new(); // guards both fields below
     private ulong _sender; // random, since the clock of the next process may be behind; 0 before the first receipt
     private long _lastReceipt;
 
@@ -31,6 +32,10 @@ internal sealed partial class JobRouter
         return true;
     }
 
+    // A leader that was deposed in the middle of a proposal does not know its outcome, but its successor does.
+    private static bool MayLearnMore(JobBatch batch, Reply[] replies) =>
+        batch is { Receipt: not null, Jobs: [{ IsOrdered: true }, ..] } && Array.Exists(replies, Errors.IsUnknown);
+
     // The replies of a batch that is void. A job is not sent again if a later one of its client may have run.
     private static Reply[] RepliesOfVoid(JobBatch batch, string problem)
     {
@@ -40,7 +45,7 @@ internal sealed partial class JobRouter
             replies[index] =
                 !IsCovered(job, batch.Role) ? Errors.MaybeDone(problem)
                 : job.Client is not null && uncertain.Contains(job.Client) ? Errors.Of(ErrorCause.Busy, $"{problem}; nothing was done.")
-                : SlotQueue.Again;
+                : JobBatch.Again;
             _ = !IsCovered(job, batch.Role) && uncertain.Add(job.Client);
         }
 
@@ -48,8 +53,9 @@ internal sealed partial class JobRouter
     }
 
     // Returns null if the jobs need none.
-    private Receipt? NewReceipt(Slot? only, Job[] jobs, LeaderChoice choice)
+    private Receipt? NewReceipt(Sending sending, LeaderChoice choice)
     {
+        var (jobs, slot) = sending;
         var isAtHub = choice.Role != LeaderRole.Owner;
         if (
             choice.IsFallback
@@ -59,35 +65,45 @@ internal sealed partial class JobRouter
             return null;
         }
 
-        var slot = only ?? (jobs[0].Keys.IsEmpty ? default : Slot.Of(jobs[0].Keys[0]));
         lock (_lock)
         {
-            _sender = _sender == 0 ? parts.Random.Next() | 1 : _sender;
-            _lastReceipt = Math.Max(_lastReceipt + 1, Receipt.NumberOf(parts.Time.GetUtcNow()));
-            return new Receipt(Receipt.KeyOf(slot, _sender, isOfHub: only is null), _lastReceipt);
+            _sender = _sender == 0 ? _parts.Random.Next() | 1 : _sender;
+            _lastReceipt = Math.Max(_lastReceipt + 1, Receipt.NumberOf(_parts.Time.GetUtcNow()));
+            return new Receipt(Receipt.KeyOf(slot, _sender, isOfHub: sending.HasHubLines), _lastReceipt);
         }
     }
 
     private async Task<Reply[]> RepliesOfLostAsync(JobBatch batch, string problem) =>
+        await RepliesByReceiptAsync(batch, problem)
+        ?? [.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(problem) : Errors.Of(ErrorCause.Busy, problem))];
+
+    private async Task<Reply[]> RepliesOfUnknownAsync(JobBatch batch, NodeId leader, Reply[] replies)
+    {
+        Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
+        return await RepliesByReceiptAsync(batch, $"{leader} could not finish it") ?? replies;
+    }
+
+    // Returns null if the batch has no receipt, or if that does not tell.
+    private async Task<Reply[]?> RepliesByReceiptAsync(JobBatch batch, string problem) =>
         (batch.Receipt is { } receipt ? await AskForAsync(receipt) : null) switch
         {
             [] => RepliesOfVoid(batch, problem),
             { } replies when replies.Length <= batch.Jobs.Length => replies,
-            _ => [.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(problem) : Errors.Of(ErrorCause.Busy, problem))],
+            _ => null,
         };
 
     // Returns the replies of the batch; none if it has not run, and never will; null if that cannot be found out now.
     private async Task<Reply[]?> AskForAsync(Receipt receipt)
     {
-        for (var until = Deadline.After(parts.Limits.Timeout, parts.Time); !until.HasPassed(parts.Time); )
+        for (var until = Deadline.After(_parts.Limits.Timeout, _parts.Time); !until.HasPassed(_parts.Time); )
         {
-            var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-            switch (await SendAsync(receipt.Slot, [Receipt.ToAsk()], deadline, isPoll: false, receipt))
+            var deadline = Deadline.After(_parts.Limits.Timeout, _parts.Time);
+            switch (await SendAsync(new Sending([Receipt.ToAsk()], receipt.Slot) { Asked = receipt }, deadline))
             {
                 case [Reply.Bulk(var bytes)]:
                     return JobCodec.DecodeReplies(bytes);
                 case [] or [Reply.Error { Cause: ErrorCause.Busy or ErrorCause.Transient or ErrorCause.Unknown }]:
-                    await Task.Delay(BetweenQuestions, parts.Time);
+                    await Task.Delay(BetweenQuestions, _parts.Time);
                     break;
                 default:
                     return null;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -16,66 +15,56 @@ using Toystore.Tasks;
 namespace Toystore.Node.Routing;
 
 /// <summary>
-/// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot. A client's jobs for one slot keep their order, since only
-/// one batch of the slot is under way at a time. The callers bound the number of jobs. Safe to call from any thread.
+/// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot, in the batches that <see cref="JobQueue"/> makes of them.
+/// The callers bound the number of jobs. Safe to call from any thread.
 /// </summary>
-internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
+internal sealed partial class JobRouter
 {
-    private const int SparesMax = 1024;
-    private const int OfHub = -1;
+    private readonly CoordinationParts _parts;
+    private readonly Leader _leader;
+    private readonly JobQueue _queue;
 
-    private readonly Lock _lock = new(); // guards both fields below, and the jobs that have arrived in each queue
-    private readonly Dictionary<int, SlotQueue> _busy = []; // by the index of the slot
-    private readonly Stack<SlotQueue> _spares = [];
-
-    /// <summary>Runs a job after those that its client has given before for its slot. Without a slot, the hub runs it.</summary>
-    public ValueTask<Reply> RunAsync(Slot? slot, Job job)
+    public JobRouter(CoordinationParts parts, Leader leader)
     {
-        // Step 2 of an INCR (ARCHITECTURE.md): the job joins the queue of its slot.
-        var pending = Pending(job);
-        SlotQueue queue;
-        bool isBusy;
-        lock (_lock)
-        {
-            ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_busy, slot?.Index ?? OfHub, out isBusy);
-            queue = entry ??= _spares.TryPop(out var spare) ? spare : new SlotQueue();
-            queue.Arrived.Add(pending);
-        }
-
-        if (!isBusy)
-        {
-            _ = SendAllAsync(slot, queue);
-        }
-
-        return pending.Result;
+        _parts = parts;
+        _leader = leader;
+        var patience = 2 * parts.Limits.Timeout; // a job is a read and then a write
+        _queue = new JobQueue(patience, parts.Time, route => _ = SendAllAsync(route));
     }
 
-    /// <summary>Runs a job, and then its follow-up if the reply calls for that.</summary>
-    public async ValueTask<Reply> RunAsync(Slot? slot, Job job, IFollowUp followUp)
+    /// <summary>Runs a job after the earlier ones of its client's chain. Without a slot, the hub runs it.</summary>
+    public ValueTask<Reply> RunAsync(Slot? slot, Job job, IFollowUp? followUp = null)
     {
-        var reply = await RunAsync(slot, job);
-        return followUp.Follows(job, reply) ? await followUp.RunAsync(job, reply) : reply;
+        if (followUp is not null && job is { Keys.IsEmpty: true, Client: not { OrdersAllSlots: true } })
+        {
+            return RunKeylessAsync(slot, job, followUp);
+        }
+
+        // Step 2 of an INCR (ARCHITECTURE.md): the job waits for its slot, and then for a batch to its leader.
+        var route = Route.Of(job, slot, _parts.Cluster.Now, _parts.Leaders);
+        return _queue.RunAsync(new PendingJob(job, slot, route) { FollowUp = followUp });
     }
 
     /// <summary>Runs the steps of a job that no single leader can run. The steps must have no <see cref="Job.Client"/>.</summary>
-    public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps) => steps();
+    /// <remarks>Unless the client has one chain for all slots, its <see cref="ConnectionRuns"/> orders a job across slots.</remarks>
+    public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps) =>
+        job is { Client.OrdersAllSlots: true } or { Client: not null, OnlySlot: not null }
+            ? _queue.RunAsync(new PendingJob(job, job.OnlySlot, new Route(RouteKind.OneSlot)) { Steps = steps })
+            : steps();
 
     /// <summary>Runs a job beside all others, because its reply may be held back.</summary>
-    public ValueTask<Reply> RunBesideAsync(Slot slot, Job job)
-    {
-        var pending = Pending(job);
-        _ = SendAllAsync(slot, new SlotQueue { Arrived = { pending } }, isPoll: true);
-        return pending.Result;
-    }
+    public ValueTask<Reply> RunBesideAsync(Slot slot, Job job) => _queue.RunAsync(new PendingJob(job, slot, new Route(RouteKind.Poll)));
 
     /// <summary>True if the leader of a slot is silent, and not yet known to be down.</summary>
     public bool HasSilentLeader(Slot slot)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = _parts.Cluster.Now;
         var choice = Leadership.Choose(cluster, slot, OperationKind.Atomic, node =>
-            node != cluster.Self && parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : parts.Leaders.StateOf(node)
+            node != cluster.Self && _parts.Peers.Health(node).State == PeerState.Refusing
+                ? CandidateState.Down
+                : _parts.Leaders.StateOf(node)
         );
-        return choice.Node is { } leader && parts.Leaders.StateOf(leader) == CandidateState.Silent;
+        return choice.Node is { } leader && _parts.Leaders.StateOf(leader) == CandidateState.Silent;
     }
 
     private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
@@ -83,123 +72,112 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     // Returns the first jobs, as far as they are of one kind.
     private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
 
-    // A job is a read and then a write.
-    private SlotQueue.PendingJob Pending(Job job) =>
-        new(job, 2 * parts.Limits.Timeout, Deadline.After(2 * parts.Limits.Timeout, parts.Time));
-
-    private async Unawaited SendAllAsync(Slot? slot, SlotQueue queue, bool isPoll = false)
+    // True unless the first job that the leader has got to was refused.
+    private static bool ShowSuccess(IReadOnlyList<Reply> replies)
     {
-        await SocketLoop.EndOfRound; // the slot's other jobs that have arrived with this one join meanwhile
-        queue.Begin(isOfHub: slot is null);
-        while (TakeArrived(slot?.Index ?? OfHub, queue))
+        for (var index = 0; index < replies.Count; index++)
         {
-            // If no place is granted, the wait is not excused, and the jobs that have waited are late.
-            var place = isPoll ? default : await parts.Window.EnterAsync(WorkWindow.LaneOf(parts.Cluster.Now, slot));
-            if (place.GrantedAt > place.AskedAt)
+            if (!JobBatch.IsSkipped(replies[index]))
             {
-                TakeArrived(slot?.Index ?? OfHub, queue);
-                queue.Excuse(place.GrantedAt - place.AskedAt);
-            }
-
-            if (queue.NextBatch(parts.Time) is not { Length: > 0 } jobs)
-            {
-                parts.Window.Leave(place, hasSucceeded: false);
-                await queue.PauseAsync(parts.Time);
-                continue;
-            }
-
-            try
-            {
-                Activity.Current = queue.Span;
-                var sending = SendBatchAsync(slot, queue, jobs, place, isPoll);
-                if (slot is null)
-                {
-                    await queue.AnswerUnlessSlowAsync(sending.AsTask(), parts.Time, parts.Wheel);
-                }
-                else
-                {
-                    queue.Answer(await sending, parts.Time);
-                }
-            }
-            catch (Exception problem)
-            {
-                queue.Fail(problem); // it costs this batch, and not the slot
+                return replies[index] is not Reply.Error { Cause: not (null or ErrorCause.WrongType) };
             }
         }
+
+        return false;
     }
 
-    // Sends the queue's last batch, and tells the queue and the window how it went.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<IReadOnlyList<Reply>> SendBatchAsync(
-        Slot? slot,
-        SlotQueue queue,
-        Job[] jobs,
-        WorkWindow.Place place,
-        bool isPoll
-    )
+    // A script that names no key has no place in the order of any slot, so the client's next ones need not wait for its follow-up.
+    private async ValueTask<Reply> RunKeylessAsync(Slot? slot, Job job, IFollowUp followUp)
     {
-        var began = parts.Time.GetTimestamp();
-        var timeout = queue.IsLarge ? LargeChange.Timeout : parts.Limits.Timeout + parts.Limits.TimeoutOf(8 * queue.Bytes);
-        var deadline = Deadline.After(timeout, parts.Time);
-        var hasSucceeded = false;
+        var reply = await RunAsync(slot, job);
+        return followUp.Follows(job, reply) ? await followUp.RunAsync(job, reply) : reply;
+    }
+
+    private async Unawaited SendAllAsync(Route route)
+    {
+        // The jobs that have arrived together with the first one join it meanwhile.
+        if (SocketLoop.IsInRound)
+        {
+            await SocketLoop.EndOfRound;
+        }
+        else if (SocketLoop.IsAtWork)
+        {
+            await SocketLoop.Last;
+        }
+        else if (IsWorthGathering(route, _parts.Cluster.Now))
+        {
+            await Task.Yield();
+        }
+
+        do
+        {
+            // A turn in the window is for several places, whether one batch takes them or many.
+            var turn = route.Kind == RouteKind.Poll ? default : await _parts.Window.EnterAsync(route.Lane);
+            var places = _parts.Window.PlacesForTurn;
+            while (places > 0 && _queue.Take(route, places, turn.Lane?.SucceededAt ?? long.MinValue) is { } batch)
+            {
+                places -= batch.Places;
+                _ = SendBatchAsync(batch, _parts.Window.Add(turn, batch.Places));
+            }
+
+            _parts.Window.Leave(turn, hasSucceeded: false);
+        } while (!_queue.TryEndSending(route));
+    }
+
+    // Outside a socket loop, waiting for more jobs costs a change of threads. An idle node sends a job for another node at once.
+    private bool IsWorthGathering(Route route, ClusterSnapshot cluster) =>
+        route.Kind is RouteKind.SameOwners or RouteKind.Hub
+        && cluster.HasOneOrder
+        && (!_parts.Window.IsIdle || route.Leader == cluster.Self);
+
+    // Sends a batch, and tells the window and the queue how it went.
+    private async Unawaited SendBatchAsync(OutgoingBatch batch, WorkWindow.Place place)
+    {
+        var began = _parts.Time.GetTimestamp();
+        var timeout = batch.IsLarge ? LargeChange.Timeout : _parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * batch.Bytes);
+        IReadOnlyList<Reply> replies;
         try
         {
-            var replies = await SendAsync(slot, jobs, deadline, isPoll);
-            var now = parts.Time.GetTimestamp();
-            var hasFailed = replies is [] or [Reply.Error { Cause: not (null or ErrorCause.WrongType) }, ..];
-            hasSucceeded = !hasFailed && now < deadline.Timestamp;
-            if (hasSucceeded)
-            {
-                queue.Excuse(now - began);
-                queue.Resize(jobs.Length, parts.Time.GetElapsedTime(began, now) / timeout);
-            }
-
-            return replies;
+            Activity.Current = batch.Jobs.Find(static job => job.Span is not null)?.Span;
+            replies = await SendAsync(Sending.Of(batch), Deadline.After(timeout, _parts.Time));
         }
-        finally
+        catch (Exception problem)
         {
-            parts.Window.Leave(place, hasSucceeded);
+            _parts.Window.Leave(place, hasSucceeded: false);
+            _queue.Fail(batch, problem);
+            return;
         }
+
+        var shareOfTime = _parts.Time.GetElapsedTime(began) / timeout;
+        var hasSucceeded = shareOfTime < 1 && ShowSuccess(replies);
+        _parts.Window.Leave(place, hasSucceeded);
+        _queue.Answer(batch, replies, shareOfTime, hasSucceeded);
     }
 
-    // Returns false if no job is left: the slot is idle then.
-    private bool TakeArrived(int slot, SlotQueue queue)
-    {
-        lock (_lock)
-        {
-            queue.Waiting.AddRange(queue.Arrived);
-            queue.Arrived.Clear();
-            if (queue.Waiting.Count > 0)
-            {
-                return true;
-            }
-
-            if (_busy.GetValueOrDefault(slot) == queue && _busy.Remove(slot) && _spares.Count < SparesMax)
-            {
-                _spares.Push(queue);
-            }
-
-            return false;
-        }
-    }
-
-    // Asks one node after the other, until one takes the jobs. Returns the replies of the first jobs; the others have not run. `asked`: the
-    // receipt that the job asks for.
+    // Asks one node after the other, until one takes the jobs. Returns the replies of the first jobs; the others have not run.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Slot? only, Job[] jobs, Deadline deadline, bool isPoll, Receipt? asked = null)
+    private async ValueTask<IReadOnlyList<Reply>> SendAsync(Sending sending, Deadline deadline)
     {
-        var (cluster, slot) = (parts.Cluster.Now, only ?? default);
-        var search = new LeaderSearch(parts, cluster, only, KindOf(jobs[0]), deadline);
-        while (search.Choice is { Node: { } node } choice)
+        var (cluster, jobs) = (_parts.Cluster.Now, sending.Jobs);
+        var slot = sending.IsForHub ? default : sending.Slot;
+        var search = new LeaderSearch(_parts, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
+        while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))
         {
-            var batch = BatchOf(jobs, choice, asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(only, jobs, choice) : null));
+            var receipt = sending.Asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(sending, choice) : null);
+            var batch = BatchOf(jobs, choice, receipt, sending.IsShared);
             var attempt =
-                node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !isPoll)
-                : leader.RefusalOf(slot, batch) is { } refused ? Attempt.NotRun(refused)
-                : Attempt.Of(await leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
+                node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll)
+                : _leader.RefusalOf(slot, batch) is { } refused ? Attempt.NotRun(refused)
+                : Attempt.Of(await _leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
             if (attempt.Instead is not { } reply)
             {
+                NoteLeader(sending, choice, attempt.Replies);
                 return attempt.Replies;
+            }
+
+            if (sending is { IsForHub: true, Separable: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
+            {
+                break;
             }
 
             if (!search.GoesOnAfter(reply))
@@ -208,20 +186,53 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
             }
         }
 
-        return [.. Enumerable.Repeat(Errors.Of(search.Refusal), FirstOfOneKind(jobs).Length)];
+        return await RepliesWithoutLeaderAsync(sending, search.Refusal, cluster);
+    }
+
+    private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal, ClusterSnapshot cluster)
+    {
+        if (sending.Separable > 0)
+        {
+            return [.. Enumerable.Repeat(JobBatch.Alone, sending.Separable)];
+        }
+
+        // Owners name each other only while the leader changes, so the jobs try again as long as they have time.
+        if (refusal == Refusals.NoLeader && cluster.HasOneOrder && !sending.IsForHub)
+        {
+            await Task.Delay(BetweenQuestions, _parts.Time);
+            return [.. Enumerable.Repeat(JobBatch.Again, sending.Jobs.Length)];
+        }
+
+        // The hub may have refused for a slot that the later jobs do not use.
+        var refusals = sending.IsForHub && cluster.HasOneOrder ? 1 : FirstOfOneKind(sending.Jobs).Length;
+        return [.. Enumerable.Repeat(Errors.Of(refusal), refusals)];
+    }
+
+    // Remembers whether the hub leads the slots of a shared batch, since a search does that for only one of them.
+    private void NoteLeader(Sending sending, LeaderChoice choice, IReadOnlyList<Reply> replies)
+    {
+        var hub = choice.Role == LeaderRole.Owner ? default : choice.Node!.Value;
+        for (var index = 0; sending.IsShared && index < replies.Count; index++)
+        {
+            if (!JobBatch.IsSkipped(replies[index]))
+            {
+                _parts.Leaders.NoteHub(sending.Jobs[index].OnlySlot!.Value, hub);
+            }
+        }
     }
 
     private static string ProblemOf(NodeId node, PeerReply reply) =>
         $"{node} was asked to run it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail}";
 
     // Other nodes are told for a whole batch whether it accepts stale answers, so one job that refuses them decides for all.
-    private JobBatch BatchOf(Job[] jobs, LeaderChoice choice, Receipt? receipt) =>
+    private JobBatch BatchOf(Job[] jobs, LeaderChoice choice, Receipt? receipt, bool isShared) =>
         new(choice.IsFallback ? FirstOfOneKind(jobs) : jobs, choice.IsFallback)
         {
+            IsShared = isShared,
             Role = choice.Role,
             Receipt = receipt,
             IsLastResort = choice.IsLastResort,
-            AcceptsStale = parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),
+            AcceptsStale = _parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),
         };
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -237,20 +248,20 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
         var node = choice.Node!.Value;
         batch = PrepareFootprints(batch, node);
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
-        var epoch = cluster.EpochOf(slot, ClusterLevel.OfCollections);
+        var epoch = cluster.EpochOf(slot, cluster.HasOneOrder ? ClusterLevel.OfOneOrder : ClusterLevel.OfCollections);
 
         // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
-        var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, parts.Time));
-        var reply = await parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, canBeRepeated);
+        var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, _parts.Time));
+        var reply = await _parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, canBeRepeated);
         switch (reply)
         {
             case PeerReply.Ran(var bytes)
                 when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
                 return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
                     ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
-                    : Attempt.Answered(replies);
+                    : Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies);
             case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
-                return await parts.LearnAsync(newer, deadline) is null ? Attempt.NotRun(reply) : Attempt.Answered([]);
+                return await _parts.LearnAsync(newer, deadline) is null ? Attempt.NotRun(reply) : Attempt.Answered([]);
             case PeerReply.Redirected or PeerReply.StaleEpoch or PeerReply.Refused or PeerReply.Overloaded or PeerReply.Unreachable:
                 return Attempt.NotRun(reply);
             default:
@@ -262,12 +273,58 @@ internal sealed partial class JobRouter(CoordinationParts parts, Leader leader)
     private JobBatch PrepareFootprints(JobBatch batch, NodeId node)
     {
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
-        return Footprint.AreWanted(batch.Jobs) && parts.Peers.Health(node).Version < FrameFormat.VersionOfFootprints
+        return Footprint.AreWanted(batch.Jobs) && _parts.Peers.Health(node).Version < FrameFormat.VersionOfFootprints
             ? batch with
             {
                 Jobs = Array.ConvertAll(batch.Jobs, static job => job with { Footprint = null }),
             }
             : batch;
+    }
+
+    // The jobs of a batch, and how they are sent. Slot: that of the receipt, whose leader is asked unless the batch is for the hub.
+    private readonly record struct Sending(Job[] Jobs, Slot Slot)
+    {
+        public bool IsForHub { get; init; }
+
+        public bool IsShared { get; init; }
+
+        public bool IsPoll { get; init; }
+
+        public bool HasHubLines { get; init; }
+
+        public int Separable { get; init; } // the first jobs, which go to their own slots if no leader takes the batch
+
+        public Receipt? Asked { get; init; } // the receipt that the only job asks for
+
+        public static Sending Of(OutgoingBatch batch)
+        {
+            var jobs = new Job[batch.Jobs.Count];
+            for (var index = 0; index < jobs.Length; index++)
+            {
+                jobs[index] = batch.Jobs[index].Job;
+            }
+
+            // With the lowest slot, the receipts of random keys are few records, which stay cached.
+            if (batch.IsShared)
+            {
+                var lowest = batch.Slots.MinBy(static slot => slot.Index);
+                return new Sending(jobs, lowest)
+                {
+                    IsForHub = batch.IsForHub,
+                    IsShared = true,
+                    Separable = jobs.Length,
+                };
+            }
+
+            var home = batch.Jobs[0].Home;
+            return new Sending(jobs, home ?? batch.Slots[0])
+            {
+                IsForHub = batch.IsForHub,
+                IsPoll = batch.IsPoll,
+                HasHubLines = batch.Jobs[0].HasHubLines,
+                Separable = batch.IsForHub && home is not null ? 1 : 0,
+            };
+        }
     }
 
     // The answer of one node: the replies of the first jobs, or the reply that came instead, in which case nothing was changed.

@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Access;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 
@@ -17,6 +18,9 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
 
     /// <summary>True if the command runs a script, whose commands need rights of their own.</summary>
     public bool IsScript => Store is { IsScript: true };
+
+    /// <summary>True if the command names keys, or is a script.</summary>
+    public bool UsesKeys => Store is not null || KeyFirst > 0;
 
     /// <summary>True if the command changes keys.</summary>
     public bool Writes { get; init; }
@@ -69,7 +73,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>The function that says whether a request has to be alone (<see cref="IsAlone"/>); null if all are alike.</summary>
     public Func<Words, bool>? MustBeAlone { get; init; }
 
-    /// <summary>True if the requests of one slot keep their order without waiting for each other (<see cref="Claims"/>).</summary>
+    /// <summary>True if its requests are jobs, which need not wait for each other (<see cref="ConnectionRuns"/>).</summary>
     public bool IsQueued { get; init; }
 
     /// <summary>The form of the command that joins the queue of its slot, if it has another one as well.</summary>
@@ -98,6 +102,18 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
 
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
+
+    /// <summary>Returns a request for this form of the command, as the order of its connection sees it.</summary>
+    public RunRequest InRun(Words request) =>
+        InRun(
+            request,
+            !IsQueued ? RunKind.Direct
+                : IsScript ? RunKind.Script
+                : RunKind.Job
+        );
+
+    /// <summary>Returns a request that runs in a given way, as the order of its connection sees it.</summary>
+    public RunRequest InRun(Words request, RunKind kind) => new(request, KeysOf(request), Writes, kind);
 
     /// <summary>Returns the indexes of the keys in a request.</summary>
     public KeyPlaces KeysOf(Words request) =>

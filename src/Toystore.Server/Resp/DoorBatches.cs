@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Node;
+using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Routing;
 using Toystore.Storage;
@@ -13,6 +14,9 @@ internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
 
     /// <summary>The limit on pipelines; null while the node takes no requests.</summary>
     public PipelineLimit? Pipelines => node.CommandsFor(writes: false, out _)?.Pipelines;
+
+    /// <summary>The order that connections have to keep; null while the node takes no requests.</summary>
+    public JobOrder? Order => node.CommandsFor(writes: false, out _)?.Order;
 
     /// <summary>Returns the batch for a read or a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
     public SharedBatches.Batch? Open(Key key, bool writes) =>

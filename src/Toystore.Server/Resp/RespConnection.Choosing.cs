@@ -50,9 +50,14 @@ internal sealed partial class RespConnection
     // Returns the form of a command that takes the request's path.
     private Command FormOf(Command command, StoreCommand store, RespRequest request)
     {
-        var followsJobs =
-            command.Queued is { } queued && (NeedsOwnRound(command) ? command.Writes : _claims.IsSparedBy(queued, command, request));
-        return session.Keys.PathOf(store, request, followsJobs) switch
+        var path = session.Keys.PathOf(store, request);
+        if (path == CommandPath.AnyOwner && (NeedsOwnRound(command) ? command.Writes : ShouldFollowJobs(command.InRun(request), request)))
+        {
+            path = session.Keys.PathOf(store, request, followsJobs: true);
+            _runs.NotePlainAsJob();
+        }
+
+        return path switch
         {
             CommandPath.Waiting => command.Waiting!,
             CommandPath.Leader when command.MustBeAlone?.Invoke(request) == true => command with { IsAlone = true },

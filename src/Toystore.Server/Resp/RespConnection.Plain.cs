@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Node.Routing;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -31,15 +32,16 @@ internal sealed partial class RespConnection
 
         if (_plain.Count == 0 && Volatile.Read(ref _queued) == 0)
         {
-            _claims.Clear();
+            _runs.EndRun();
         }
 
-        if (_claims.Clashes(command, request) || !_plain.TryAdd(batches, command, request, session, slow))
+        var inRun = command.InRun(request, RunKind.Batched);
+        if (_runs.MustWait(inRun) || !_plain.TryAdd(batches, command, request, session, slow))
         {
             return false;
         }
 
-        _claims.Add(command, request);
+        _runs.Add(inRun);
         connections.Monitors.Show(session, command, request);
         (session.LastRequest, session.LastCommand) = (_plain.Began, command.Name);
         return true;
@@ -50,14 +52,13 @@ internal sealed partial class RespConnection
     private async ValueTask<bool> EndPlainBeforeAsync(RespRequest request)
     {
         var hasEnded = await EndPlainAsync();
-        return
-            batches is not null
-            && session.Transaction is null
-            && _plain.CommandOf(request) is { } command
-            && !_plain.Counts(command) // the queue of its slot may spare it the wait
-            && _claims.Clashes(command, request)
-            ? await RestAsync(isAlone: false)
-            : hasEnded;
+        if (batches is null || session.Transaction is not null || _plain.CommandOf(request) is not { } command || _plain.Counts(command))
+        {
+            return hasEnded;
+        }
+
+        var inRun = command.InRun(request, RunKind.Batched);
+        return _runs.MustWait(inRun) && !ShouldFollowJobs(inRun, request) ? await RestAsync(isAlone: false) : hasEnded;
     }
 
     // Carries out the plain requests that have begun, and answers them. Returns false if there are none.
@@ -69,6 +70,7 @@ internal sealed partial class RespConnection
             return false;
         }
 
+        _runs.EndBatch();
         plain.CountAsLoad(batches!);
         var ofBatches = plain.EndBatchesAsync();
         var isFirst = Volatile.Read(ref _queued) == 0 && !_isCut && session.Subscriptions is null;

@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Node.Blocking;
+using Toystore.Node.Routing;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 
@@ -12,8 +13,7 @@ namespace Toystore.Server.Resp;
 
 /// <summary>
 /// One connection of a Redis client. Requests begin as they arrive, and run in parallel; their replies are sent in the order of the
-/// requests. If two requests use the same key and one of them writes, the later one begins when the earlier one has ended: a client that
-/// sends a SET and right after it a GET reads what it set.
+/// requests. A request that could take effect out of order begins when the earlier ones have ended (<see cref="ConnectionRuns"/>).
 /// </summary>
 internal sealed partial class RespConnection(
     IDuplexPipe pipe,
@@ -37,7 +37,6 @@ internal sealed partial class RespConnection(
 
     private readonly RequestInput _input = new(pipe.Input);
     private readonly RespReader _reader = new(bulkBytesMax);
-    private readonly Claims _claims = new();
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
         new BoundedChannelOptions(UnderwayMax) { SingleReader = true }
     );
@@ -144,6 +143,7 @@ internal sealed partial class RespConnection(
 
             TakeOutput();
             _hasBlocked = false;
+            _runs.OrderOfCluster = batches?.Order ?? _runs.OrderOfCluster;
             var unparsed = _input.Unparsed.Length;
             while (!session.IsEnding)
             {
@@ -204,17 +204,17 @@ internal sealed partial class RespConnection(
     {
         if (Volatile.Read(ref _queued) == 0)
         {
-            _claims.Clear(); // all earlier requests have ended
+            _runs.EndRun(); // all earlier requests have ended
         }
 
         var (command, problem) = Find(request);
         var waits = false; // true if the request runs only when its reply is next
-        var isAlone = command is { IsAlone: true } && (_claims.HasPostponed || !TransactionCommands.JoinsQueue(command, session, request));
+        var isAlone = command is { IsAlone: true } && (_runs.HasPostponed || !TransactionCommands.JoinsQueue(command, session, request));
         var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
         if (command is not null)
         {
             NoteOwnWrites(command, request);
-            if (isAlone || _claims.Clashes(command, request, NeedsOwnRound(command)) || transaction?.Clashes(_claims, HasNoLoop) == true)
+            if (isAlone || MustWait(command, request, transaction))
             {
                 waits = !await RestAsync(isAlone || command.IsForTransactions);
             }
@@ -225,8 +225,7 @@ internal sealed partial class RespConnection(
                 return;
             }
 
-            _claims.Add(command, request, isPostponed: waits, NeedsOwnRound(command));
-            transaction?.Claim(_claims);
+            AddToRun(command, request, transaction, isPostponed: waits);
         }
 
         await TrackAsync(command, request, isPostponed: waits);
@@ -316,7 +315,7 @@ internal sealed partial class RespConnection(
     {
         if (command.Store?.WaitsFor is not null)
         {
-            _followsOwnWrite = _hasBlocked || _claims.Clashes(command, request, isOutsideQueue: true);
+            _followsOwnWrite = _hasBlocked || _runs.SharesWrittenKey(command.InRun(request));
             _hasBlocked = true;
         }
     }
@@ -453,7 +452,7 @@ internal sealed partial class RespConnection(
             }
         }
 
-        _claims.Clear();
+        _runs.EndRun();
         return true;
     }
 }

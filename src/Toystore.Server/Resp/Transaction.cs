@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 
@@ -46,7 +47,7 @@ internal sealed class Transaction(int database)
     /// <summary>The end of the connection's earlier requests, which the messages wait for.</summary>
     public Task Earlier { get; set; } = Task.CompletedTask;
 
-    /// <summary>True if a request names a key, so that <see cref="Claim"/> covers it.</summary>
+    /// <summary>True if a request names a key, so that <see cref="InRun"/> covers it.</summary>
     public bool Names(Key key)
     {
         foreach (var (command, request) in _requests.Where(static each => each.Command.Store is not null))
@@ -63,16 +64,17 @@ internal sealed class Transaction(int database)
         return false;
     }
 
-    /// <summary>True if the transaction has to wait until earlier requests have ended (<see cref="Claims.Clashes"/>).</summary>
-    public bool Clashes(Claims claims, bool isOutsideQueue) =>
-        _requests.Exists(each =>
-            each.Command.Store is not null
-            && claims.Clashes(each.Command.Queued ?? each.Command, each.Request, _spansSlots || isOutsideQueue)
-        );
-
-    /// <summary>Adds the keys of the transaction to those in progress.</summary>
-    public void Claim(Claims claims) =>
-        _requests.ForEach(each => claims.Add(each.Command.Queued ?? each.Command, each.Request, isOutsideQueue: _spansSlots));
+    /// <summary>Returns its commands about keys, as the order of the connection sees them.</summary>
+    public IEnumerable<RunRequest> InRun()
+    {
+        foreach (var (command, request) in _requests)
+        {
+            if (command.Store is not null)
+            {
+                yield return command.InRun(request, _spansSlots ? RunKind.InWideTransaction : RunKind.Job);
+            }
+        }
+    }
 
     /// <summary>
     /// Returns, for each request, whether it is a part of the job for the leader. The others run at this node once the job is stored. So

@@ -35,6 +35,7 @@ internal static class Catalogue
             HubMutations.All,
             SharedBatchMutations.All,
             OrderMutations.All,
+            PipelineMutations.All,
             WatchMutations.All,
         }
             .SelectMany(all => all)

@@ -8,7 +8,7 @@ internal static class HubMutations
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
     private const string ManyBallots = "src/Toystore.Node/Rounds/ManyBallots.cs";
     private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
-    private const string Sender = "src/Toystore.Node/Routing/SlotQueue.Hub.cs";
+    private const string Sender = "src/Toystore.Node/Routing/JobRouter.Receipts.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -42,8 +42,8 @@ internal static class HubMutations
             },
             new(
                 "batches-share-receipt",
-                "A batch passes a slow one of the same slot, and overwrites its receipt.",
-                new Edit(Sender, "_slots.Overlaps(pending.Slots)", "(!IsPlanted && _slots.Overlaps(pending.Slots))")
+                "The hub's batches have their receipts in one slot, and overwrite each other's.",
+                new Edit(Sender, "KeyOf(slot,", "KeyOf(IsPlanted && choice.Role == LeaderRole.Borrower ? default : slot,")
             )
             {
                 MayEscape = "the outcome is then unknown, which the oracles allow; HubOverlapTests has the case",

@@ -9,24 +9,18 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// Requests that a Redis client has sent together, served as the endpoint does it. <c>GET</c> and plain <c>SET</c> try a batch, and
-/// <see cref="SessionKeys"/> chooses the path of all else. A request waits for the earlier ones if it shares a written key with one that is
-/// not in the same queue. That rule is a copy of the endpoint's <c>Claims</c>, which the simulator cannot reference: change both together.
+/// <see cref="SessionKeys"/> chooses the path of all else. <see cref="ConnectionRuns"/> says when a request waits for the earlier ones.
 /// </summary>
 internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
 {
-    private readonly List<(Job Job, Lane Lane)> _underway = [];
+    private readonly ConnectionRuns _runs = new(keys.Client);
     private OpenBatch? _batch;
-
-    private enum Lane
-    {
-        Unordered,
-        SlotQueue,
-        HubQueue,
-    }
 
     /// <summary>Runs the requests, and reports their replies in the same order.</summary>
     public async Task RunAsync(IEnumerable<Call> calls, Action<Call, Reply> report)
     {
+        _runs.EndRun();
+        _runs.OrderOfCluster = engine.Commands.Order;
         var reported = Task.CompletedTask;
         foreach (var call in calls)
         {
@@ -34,29 +28,37 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
             {
                 IsTransaction = call.Request.Form == RequestForm.Transaction,
             };
-            var suitsBatch = call.Request is { IsPlain: true, Commands: [{ Name: "GET" or "SET" }] };
-            var isJob = !suitsBatch && IsJob(job);
-            var lane = isJob ? QueueOf(job) : Lane.Unordered;
-            if (Clashes(job, lane))
-            {
-                EndBatch();
-                await reported;
-                _underway.Clear();
-            }
-
-            _underway.Add((job, lane));
-            var running = suitsBatch ? TryAddToBatch(job.Commands[0]) : null;
+            var kind = KindOf(job, suitsBatch: call.Request is { IsPlain: true, Commands: [{ Name: "GET" or "SET" }] });
+            await WaitForTurnAsync(job, kind);
+            var running = kind == RunKind.Batched ? TryAddToBatch(job.Commands[0]) : null;
             if (running is null)
             {
                 EndBatch();
-                running = isJob ? keys.RunAsync(job).AsTask() : keys.DispatchAsync(job.Commands[0]).AsTask();
+                kind = kind == RunKind.Batched ? RunKind.Direct : kind;
+                await WaitForTurnAsync(job, kind);
             }
 
+            foreach (var words in job.Commands)
+            {
+                _runs.Add(InRun(words, kind));
+            }
+
+            running ??= kind == RunKind.Direct ? keys.DispatchAsync(job.Commands[0]).AsTask() : keys.RunAsync(job).AsTask();
             reported = ReportAsync(reported, call, running);
         }
 
         EndBatch();
         await reported;
+
+        async Task WaitForTurnAsync(Job job, RunKind kind)
+        {
+            if (job.Commands.Any(words => _runs.MustWait(InRun(words, kind))))
+            {
+                EndBatch();
+                await reported;
+                _runs.EndRun();
+            }
+        }
 
         async Task ReportAsync(Task earlier, Call call, Task<Reply> running)
         {
@@ -65,24 +67,30 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
         }
     }
 
-    private static Lane QueueOf(Job job) =>
-        job.OnlySlot is not null ? Lane.SlotQueue
-        : job is { IsScriptOrTransaction: true, IsTransaction: false } ? Lane.HubQueue
-        : Lane.Unordered;
+    private static RunRequest InRun(WordList words, RunKind kind) => new(words, words.Command!.KeysOf(words), words.Command.IsWrite, kind);
 
-    private static bool WritesKeyOf(Job writer, Job other) =>
-        writer.Commands.Any(words => words.Command!.IsWrite && new Job([words]).Keys.ToArray().Intersect(other.Keys.ToArray()).Any());
-
-    private bool IsJob(Job job)
+    private RunKind KindOf(Job job, bool suitsBatch)
     {
-        var followsJobs = Clashes(job, Lane.Unordered) && !Clashes(job, QueueOf(job));
-        return job.IsTransaction || keys.PathOf(job.Commands[0].Command!, job.Commands[0], followsJobs) != CommandPath.AnyOwner;
-    }
+        if (job.IsTransaction)
+        {
+            return job.OnlySlot is null ? RunKind.InWideTransaction : RunKind.Job;
+        }
 
-    private bool Clashes(Job job, Lane lane) =>
-        _underway.Exists(earlier =>
-            (lane == Lane.Unordered || lane != earlier.Lane) && (WritesKeyOf(job, earlier.Job) || WritesKeyOf(earlier.Job, job))
-        );
+        var words = job.Commands[0];
+        if (keys.PathOf(words.Command!, words) != CommandPath.AnyOwner)
+        {
+            return words.Command!.IsScript ? RunKind.Script : RunKind.Job;
+        }
+
+        var plain = suitsBatch ? RunKind.Batched : RunKind.Direct;
+        if (!_runs.ShouldFollowJobs(InRun(words, plain)) || keys.PathOf(words.Command!, words, followsJobs: true) == CommandPath.AnyOwner)
+        {
+            return plain;
+        }
+
+        _runs.NotePlainAsJob();
+        return RunKind.Job;
+    }
 
     // Returns null if the batch does not take the request.
     private Task<Reply>? TryAddToBatch(WordList words)
@@ -96,6 +104,7 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
 
     private void EndBatch()
     {
+        _runs.EndBatch();
         _batch?.End();
         _batch = null;
     }

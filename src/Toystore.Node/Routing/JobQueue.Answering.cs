@@ -1,0 +1,206 @@
+using Toystore.Commands;
+using Toystore.Node.Jobs;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Routing;
+
+/// <content>
+/// Ends batches. A job that its leader cannot run yet, because its collection is being loaded, is <em>paused</em> and sent again later. Its
+/// chain waits with it, and so do the jobs for its keys. All others pass it.
+/// </content>
+internal sealed partial class JobQueue
+{
+    private const int SharedMissesMax = 3;
+    private const int PauseMillisecondsMax = 50;
+
+    /// <summary>Ends a batch with the replies of its first jobs. The others are sent again.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="replies">The replies.</param>
+    /// <param name="shareOfTime">The share of its timeout that the batch has taken.</param>
+    /// <param name="hasSucceeded">True if a leader has carried it out in time.</param>
+    public void Answer(OutgoingBatch batch, IReadOnlyList<Reply> replies, double shareOfTime, bool hasSucceeded)
+    {
+        var now = time.GetTimestamp();
+        var firstRefused = batch.IsForHub ? FirstOfRefusedTail(batch, replies) : replies.Count;
+        using var change = BeginChange();
+        _effects.Ended = new(replies.Count);
+        for (var index = 0; index < batch.Jobs.Count; index++)
+        {
+            var job = batch.Jobs[index];
+            if (index < replies.Count)
+            {
+                Answer(job, replies[index], isRefusedByHub: index >= firstRefused, now);
+            }
+            else
+            {
+                job.UnansweredAt ??= now;
+            }
+
+            // A slot that fails must not make a client's jobs for other slots late. A process that was paused gets no such excuse.
+            if (hasSucceeded)
+            {
+                job.ExcuseUntil(now);
+            }
+            else if (job is { Stage: JobStage.Ended, Next: { } next } && next.Home != job.Home && shareOfTime < 2)
+            {
+                next.ExcuseUntil(now);
+            }
+        }
+
+        if (hasSucceeded)
+        {
+            NoteSuccess(batch, shareOfTime, now);
+        }
+        else if (replies.Count == 0)
+        {
+            NoteMiss(batch);
+        }
+
+        Release(batch);
+    }
+
+    /// <summary>Fails the jobs of a batch with the exception of a bug. It costs this batch, and not its slots.</summary>
+    public void Fail(OutgoingBatch batch, Exception problem)
+    {
+        using var change = BeginChange();
+        batch.Jobs.ForEach(job => End(job, reply: null, problem));
+        Release(batch);
+    }
+
+    private static Func<ValueTask<Reply>> FollowUpOf(PendingJob job, Reply reply) => () => job.FollowUp!.RunAsync(job.Job, reply);
+
+    // Returns the index from which on no job has run. A script may have run, and returned an error that looks like a refusal.
+    private static int FirstOfRefusedTail(OutgoingBatch batch, IReadOnlyList<Reply> replies)
+    {
+        for (var index = replies.Count - 1; index >= 0; index--)
+        {
+            var isScript = batch.Jobs[index].Job is { IsScriptOrTransaction: true, IsTransaction: false };
+            if (!JobBatch.IsSkipped(replies[index]) && (isScript || !Errors.IsUnavailable(replies[index])))
+            {
+                return index + 1;
+            }
+        }
+
+        return 0;
+    }
+
+    private void Answer(PendingJob job, Reply reply, bool isRefusedByHub, long now)
+    {
+        // The hub may have lacked the majority of another slot, and it runs no fallbacks.
+        if (ReferenceEquals(reply, JobBatch.Alone) || (isRefusedByHub && job.Home is not null && Errors.IsUnavailable(reply)))
+        {
+            job.GoAlone();
+            job.ExcuseUntil(now);
+        }
+        else if (ReferenceEquals(reply, JobBatch.Again))
+        {
+            // Only once, since the job itself may be what makes leaders fail.
+            if (!job.IsRenewed)
+            {
+                job.IsRenewed = true;
+                job.ExcuseUntil(now);
+            }
+        }
+        else if (reply == LargeChange.NeedsTime && !job.IsLarge)
+        {
+            job.IsLarge = true;
+            job.UnansweredAt ??= now;
+            job.GoAlone();
+        }
+        else if (job.FollowUp?.Follows(job.Job, reply) == true)
+        {
+            job.Steps = FollowUpOf(job, reply);
+        }
+        else
+        {
+            End(job, reply);
+        }
+    }
+
+    private void NoteSuccess(OutgoingBatch batch, double shareOfTime, long now)
+    {
+        foreach (var slot in batch.Slots)
+        {
+            var line = LinesOf(batch.Jobs[0])[slot];
+            line.SucceededAt = now;
+            line.JobsMax = batch.NextJobsMax(shareOfTime);
+        }
+    }
+
+    // The first miss needs no pause: the next round may well run the job. Each further one doubles the pause.
+    private void NoteMiss(OutgoingBatch batch)
+    {
+        var isShared = batch.IsShared;
+        foreach (var (job, _) in batch.Chains.Take(isShared ? batch.Chains.Count : 1))
+        {
+            job.Misses++;
+            if (job.Misses >= SharedMissesMax)
+            {
+                job.GoAlone();
+            }
+        }
+
+        if (!isShared && batch.Jobs[0] is { Misses: > 1 } first)
+        {
+            var pause = new Pause(first, TimeSpan.FromMilliseconds(Math.Min(Math.Pow(2, first.Misses - 1), PauseMillisecondsMax)));
+            _effects.Pause = pause;
+            foreach (var key in batch.IsPoll ? [] : first.Job.Keys)
+            {
+                _pausedKeys[key] = pause;
+            }
+        }
+    }
+
+    // The chains line up before the slots are free, so that a job which is sent again keeps its place.
+    private void Release(OutgoingBatch batch)
+    {
+        foreach (var (first, _) in batch.Chains)
+        {
+            if (first != _effects.Pause?.Job)
+            {
+                Resume(first);
+            }
+        }
+
+        batch.Followers?.ForEach(Resume);
+        foreach (var slot in batch.Slots)
+        {
+            LinesOf(batch.Jobs[0])[slot].Batch = null;
+            WakeIfFirst(LinesOf(batch.Jobs[0]).NextOrClose(slot));
+        }
+    }
+
+    private Pause? PauseOf(PendingJob job)
+    {
+        foreach (var key in _pausedKeys.Count == 0 || job.Route.Kind == RouteKind.Poll ? [] : job.Job.Keys)
+        {
+            if (_pausedKeys.TryGetValue(key, out var pause))
+            {
+                return pause;
+            }
+        }
+
+        return null;
+    }
+
+    private async Unawaited ResumeAfterAsync(Pause pause)
+    {
+        await Task.Delay(pause.Length, time);
+        using var change = BeginChange();
+        foreach (var key in pause.Job.Job.Keys)
+        {
+            if (_pausedKeys.GetValueOrDefault(key) == pause)
+            {
+                _pausedKeys.Remove(key);
+            }
+        }
+
+        Resume(pause.Job);
+        pause.Followers.ForEach(Resume);
+    }
+
+    private sealed record Pause(PendingJob Job, TimeSpan Length)
+    {
+        public List<PendingJob> Followers { get; } = []; // the jobs of other chains that use its keys
+    }
+}

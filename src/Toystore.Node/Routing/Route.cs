@@ -1,0 +1,107 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Routing;
+
+/// <summary>The kinds of batch in which a job may be sent.</summary>
+internal enum RouteKind : byte
+{
+    /// <summary>A long poll, which is a batch by itself and keeps no slot busy.</summary>
+    Poll,
+
+    /// <summary>A batch of one slot.</summary>
+    OneSlot,
+
+    /// <summary>A batch of one slot, or the hub's if the client's order needs that: the slot moves, or the job names no key.</summary>
+    OneSlotOrHub,
+
+    /// <summary>A batch of one slot, which needs no vote, or a shared one if the client's order needs that.</summary>
+    SoleOwner,
+
+    /// <summary>A shared batch of slots with the same leader and owners.</summary>
+    SameOwners,
+
+    /// <summary>A batch for the hub.</summary>
+    Hub,
+}
+
+/// <summary>
+/// Says which jobs may share a batch. It is only a guess at their leader: <see cref="LeaderSearch"/> finds that when the batch is sent.
+/// </summary>
+/// <param name="Kind">The kind of batch.</param>
+/// <param name="Lane">The owners, as <see cref="WorkWindow.LaneOf"/> gives them.</param>
+/// <param name="Leader">The first owner that can be reached, if the batch may be shared.</param>
+/// <param name="IsBorrowed">True if the hub was last said to lead the slot.</param>
+internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Leader = default, bool IsBorrowed = false)
+{
+    /// <summary>The route of the jobs for the hub.</summary>
+    public static Route ToHub => new(RouteKind.Hub);
+
+    /// <summary>True for the route of chains that need the hub only for their order. They stay apart from jobs that may run long.</summary>
+    public bool IsOnlyForOrder { get; init; }
+
+    /// <summary>True if a job may be part of a batch for the hub.</summary>
+    public bool SuitsHub => Kind is not (RouteKind.Poll or RouteKind.OneSlot);
+
+    /// <summary>The route of a job that has to share a batch with other slots.</summary>
+    public Route Shared =>
+        Kind switch
+        {
+            RouteKind.SoleOwner => this with { Kind = RouteKind.SameOwners },
+            RouteKind.OneSlotOrHub => ToHub,
+            _ => this,
+        };
+
+    /// <summary>Returns the route of a job. <paramref name="home"/>: its slot, or null if it needs the hub.</summary>
+    public static Route Of(Job job, Slot? home, ClusterSnapshot cluster, LeaderCalls leaders)
+    {
+        if (home is not { } slot)
+        {
+            return ToHub;
+        }
+
+        var lane = WorkWindow.LaneOf(cluster, slot);
+        var isKeyless = job is { Keys.IsEmpty: true, IsScriptOrTransaction: true, Purpose: SlotPurpose.None };
+        if (!cluster.HasOneOrder || !(isKeyless || JobBatch.MayShare(job)) || LeaderWithMajority(cluster, slot, leaders) is not { } leader)
+        {
+            return new Route(RouteKind.OneSlot, lane);
+        }
+
+        var owners = cluster.Ring.Owners(slot).Length;
+        return isKeyless || cluster.Ring.AllOwners(slot).Length != owners
+            ? new Route(RouteKind.OneSlotOrHub, lane)
+            : new Route(owners == 1 ? RouteKind.SoleOwner : RouteKind.SameOwners, lane, leader, leaders.HubOf(slot) != default);
+    }
+
+    /// <summary>Returns the route on which jobs of this route and of another slot's can go together.</summary>
+    public Route CommonWith(Route other) =>
+        other.Shared == Shared ? Shared
+        : other.Shared == ToHub || Shared == ToHub ? ToHub
+        : ToHub with { IsOnlyForOrder = true };
+
+    // Returns null if most owners seem to be out of reach. The slot's jobs may then fall back, and must not hold up those of other slots.
+    private static NodeId? LeaderWithMajority(ClusterSnapshot cluster, Slot slot, LeaderCalls leaders)
+    {
+        var owners = cluster.Ring.Owners(slot);
+        NodeId? first = null;
+        var reached = 0;
+        foreach (var owner in owners)
+        {
+            if (leaders.CanReach(owner) || leaders.RelayTo(owner) is not null)
+            {
+                first ??= owner;
+                reached++;
+            }
+
+            if (2 * reached > owners.Length)
+            {
+                return first;
+            }
+        }
+
+        return null;
+    }
+}

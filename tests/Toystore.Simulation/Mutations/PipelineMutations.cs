@@ -1,0 +1,50 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes in the order of a connection (docs/protocols/order.md).</summary>
+internal static class PipelineMutations
+{
+    private const string Runs = "src/Toystore.Node/Routing/ConnectionRuns.cs";
+    private const string Answering = "src/Toystore.Node/Routing/JobQueue.Answering.cs";
+    private const string OtherTrack = "|| MeetsOtherTrack(request, track)";
+    private const int BySlot = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched);
+    private const int Wholly = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched);
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        new(
+            "job-passes-plain",
+            "A job does not wait for its connection's plain requests for other keys.",
+            new Edit(Runs, OtherTrack, "|| (!(IsPlanted && track != Tracks.Plain) && MeetsOtherTrack(request, track))")
+        )
+        {
+            From = Wholly,
+        },
+        new(
+            "plain-passes-job",
+            "A plain request overtakes its connection's jobs for other keys of its slot.",
+            new Edit(Runs, "~track | Tracks.Unordered;", "IsPlanted && track == Tracks.Plain ? Tracks.None : ~track | Tracks.Unordered;")
+        )
+        {
+            From = BySlot,
+        },
+        new(
+            "chain-for-each-slot",
+            "A connection's jobs for different slots overtake each other under order all.",
+            new Edit(Runs, "client.OrdersAllSlots = _order", "client.OrdersAllSlots = !IsPlanted && _order")
+        )
+        {
+            From = Wholly,
+        },
+        new(
+            "hub-refusal-is-final",
+            "A job fails because another slot of its batch has no majority.",
+            new Edit(Answering, "(isRefusedByHub && job.Home", "(!IsPlanted && isRefusedByHub && job.Home")
+        )
+        {
+            From = Wholly,
+            MayEscape = "the oracles allow a refusal during faults; JobQueueTests has the case",
+        },
+    ];
+}
