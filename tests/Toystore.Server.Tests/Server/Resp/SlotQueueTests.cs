@@ -66,6 +66,7 @@ public sealed class SlotQueueTests : IAsyncLifetime
     public async Task Transactions_are_under_way_together_with_other_requests()
     {
         await using var client = _server.Connect();
+        Assert.Equal(":1", await client.AskAsync("INCR first")); // a connection's first job waits for plain requests of all slots
         await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; GET b; EXEC; SET last 1", "last");
         Assert.Equal("+OK; +OK; +QUEUED; +QUEUED; [:1 :0]; +OK; +QUEUED; [1]; +OK", await RepliesAsync(client, 9));
     }

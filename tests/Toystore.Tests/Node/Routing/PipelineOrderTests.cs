@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
@@ -56,19 +55,14 @@ public sealed class PipelineOrderTests
         });
 
     [Theory]
-    [InlineData(Passage.Refuse, false)]
-    [InlineData(Passage.Refuse, true)]
-    public void A_slot_without_a_majority_stops_neither_merging_writes_nor_other_slots(Passage cut, bool spansSlots) =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_slot_without_a_majority_stops_neither_merging_writes_nor_other_slots(bool spansSlots) =>
         TestCluster.Run(Five, async cluster =>
         {
             var (fine, other, lost) = (cluster.KeyOf(1, 0, 2), cluster.KeyOf(2, 0, 1), cluster.KeyOf(2, 3, 4));
-            cluster.Isolate(3, cut);
-            cluster.Isolate(4, cut);
-            foreach (var link in new[] { cluster.Link(0, 3), cluster.Link(0, 4), cluster.Link(2, 3), cluster.Link(2, 4) })
-            {
-                link.Believed = cut == Passage.LoseRequest ? PeerState.Suspect : null; // the sender does not know yet
-            }
-
+            cluster.Isolate(3);
+            cluster.Isolate(4);
             string[] requests =
             [
                 $"incr {fine}",
