@@ -41,7 +41,7 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
     /// <summary>True if no call is under way.</summary>
     public bool IsIdle => Volatile.Read(ref _underway) == 0;
 
-    /// <summary>The places that a caller may <see cref="Add"/>: never the whole window, and enough for a batch even if it is full.</summary>
+    /// <summary>The places that a caller may <see cref="Add"/>: never the whole window, and some even if it is full.</summary>
     public int PlacesForTurn
     {
         get
