@@ -187,7 +187,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
             }
         }
 
-        foreach (var (value, dots) in Succession.Vanished(key, read.Shown))
+        foreach (var (value, dots) in Succession.Vanished(key, read.Shown, write => Proof(write, read.Heard, read.Begin) is null))
         {
             if (value.MayBeReplaced && Proof(value, read.Heard, read.Begin, dots) is { } proof)
             {

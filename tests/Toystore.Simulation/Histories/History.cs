@@ -230,7 +230,7 @@ internal sealed class History
             }
         );
         return ContextOf(write.Key, done.Context) is { } vector
-            ? new SeenContext(done.Context, vector, new HashSet<string>(), new HashSet<string> { write.Name })
+            ? new SeenContext(done.Context, vector, new HashSet<string>(), new HashSet<string> { write.Name }) { ReturnedBy = write }
             : null;
     }
 

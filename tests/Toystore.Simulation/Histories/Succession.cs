@@ -15,9 +15,13 @@ internal static class Succession
 {
     /// <summary>
     /// Settled values of a key of which, among what is shown, there is neither the value nor anything that may have come in its place; each
-    /// with all dots of these.
+    /// with all dots of these. <paramref name="mayMiss"/>: true for a write that the read need not know of.
     /// </summary>
-    public static IEnumerable<(WriteOp Value, IReadOnlyList<Dot> Dots)> Vanished(KeyHistory key, IReadOnlyCollection<WriteOp> shown)
+    public static IEnumerable<(WriteOp Value, IReadOnlyList<Dot> Dots)> Vanished(
+        KeyHistory key,
+        IReadOnlyCollection<WriteOp> shown,
+        Predicate<WriteOp> mayMiss
+    )
     {
         if (key.IsLastWrite || key.Writes.Exists(write => write.SeesForItself && write.MayHaveHappened))
         {
@@ -29,7 +33,11 @@ internal static class Succession
         for (var i = key.Writes.Count - 1; i >= 0; i--)
         {
             var write = key.Writes[i];
-            if (IsOutOfSight(write) || SuccessorsOf(key, write).Any(isThere.Contains))
+            if (
+                IsOutOfSight(write)
+                || SuccessorsOf(key, write).Any(isThere.Contains)
+                || isThere.Any(later => OvertakesSuccessor(key, write, later, mayMiss))
+            )
             {
                 isThere.Add(write);
             }
@@ -43,6 +51,14 @@ internal static class Succession
             }
         }
     }
+
+    // The context that a write returns also covers its actor's earlier values that had been replaced (decision 0006). A later write with
+    // that context removes such a value, even at an owner that lacks its successor. An owner that has the first write has the successor.
+    private static bool OvertakesSuccessor(KeyHistory key, WriteOp value, WriteOp later, Predicate<WriteOp> mayMiss) =>
+        later.Seen is { ReturnedBy: { } first } seen
+        && value.Dots.Exists(dot => seen.Vector.Covers(dot) && first.Dots.Exists(own => own.Actor == dot.Actor && own.Time > dot.Time))
+        && SuccessorsOf(key, value).Any(successor => successor.Begin < first.End)
+        && mayMiss(first);
 
     private static bool IsOutOfSight(WriteOp write) => write.MayHaveHappened && (write.IsDelete || write.ExpiresAt is not null);
 

@@ -63,6 +63,60 @@ public sealed class VanishedValueTests
         _script.AssertFine();
     }
 
+    [Fact]
+    public void The_context_of_a_write_may_remove_a_replaced_value_at_an_owner_that_has_missed_that_write()
+    {
+        _script.Write(_script.Put(WriteBesideReplacement(node: 1), client: 2), 0, 1);
+        Assert.Equal(["v5"], _script.Read(3, 0)!.Shown);
+        Assert.Equal(["v3", "v5"], _script.Read(3, 0, 2)!.Shown.Order());
+        _script.AssertFine();
+    }
+
+    [Fact]
+    public void The_context_of_a_write_is_no_excuse_for_a_read_that_must_know_that_write()
+    {
+        Replace(_script.Write(_script.Put(), 1, 0, 2));
+        var answer = _script.Write(_script.Put(client: 2), 1, 2);
+        _script.Write(_script.Put(answer, client: 2), 1, 2);
+        _script.AssertFine();
+        _script.Read(3, 1, 2);
+        _script.AssertFound(FailureKind.Causality, nameof(CausalModel));
+    }
+
+    [Fact]
+    public void The_context_of_a_write_is_no_excuse_for_a_value_that_was_replaced_later()
+    {
+        var seen = _script.Write(_script.Put(), 1, 0, 2);
+        var answer = _script.Write(_script.Put(client: 2), 1, 2);
+        _script.Write(_script.Put(seen), 2, 1);
+        _script.Write(_script.Put(answer, client: 2), 0, 1);
+        _script.AssertFine();
+        _script.Read(3, 0);
+        _script.AssertFound(FailureKind.Causality, nameof(CausalModel));
+    }
+
+    [Fact]
+    public void The_context_of_a_write_is_no_excuse_for_a_value_of_another_actor()
+    {
+        var write = _script.Put(WriteBesideReplacement(node: 2), client: 2);
+        _script.Mint(write, 0, over: _script.Held(0, Script.K).Context);
+        _script.Unknown(write);
+        _script.AssertFine();
+        _script.Read(3, 0);
+        _script.AssertFound(FailureKind.Causality, nameof(CausalModel));
+    }
+
+    // All owners get v1, and then node 1's v2 in its place. Node 0 misses v3, which replaces v2, and v4, which is written beside v3 through
+    // the given node. Returns the context of the answer to v4.
+    private SeenContext WriteBesideReplacement(int node)
+    {
+        var other = node == 1 ? 2 : 1;
+        var first = _script.Write(_script.Put(), 0, 1, 2);
+        var second = _script.Write(_script.Put(first), 1, 0, 2);
+        _script.Write(_script.Put(second), other, node);
+        return _script.Write(_script.Put(client: 2), node, other);
+    }
+
     private WriteOp Replace(SeenContext seen)
     {
         var write = _script.Put(seen, client: 2);
