@@ -184,7 +184,7 @@ internal sealed partial class Leads
             Array.ForEach(slots, question => parts.Log.Observe(question.Vote.Ballot.Number));
             var election = ElectionFor(cluster, slots.Select(static question => question.Slot), node, isForHub: true, deadline);
             await election.RunAsync();
-            return [.. election.Claims.Select(static each => each.Claim)];
+            return [.. election.Claims.Select(static each => AsLoan(each.Claim))];
         }
 
         var request = new PeerRequest.Votes(VoteKind.Lend, cluster.Self, slots);
@@ -199,6 +199,9 @@ internal sealed partial class Leads
             ? [.. slots.Zip(loans, (question, loan) => ClaimOf(cluster, question.Slot, node, loan))]
             : null;
     }
+
+    // The hub that keeps this slot may lack the job's other slots, so it has to be asked to borrow them.
+    private static Claim AsLoan(Claim claim) => claim.Redirect is { } hub ? hub with { Role = LeaderRole.Borrower } : claim;
 
     private Claim ClaimOf(ClusterSnapshot cluster, Slot slot, NodeId lender, SlotAnswer loan)
     {

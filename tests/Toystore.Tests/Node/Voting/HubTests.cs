@@ -120,6 +120,25 @@ public sealed class HubTests
             }
         );
 
+    // Node 1 has been the hub, and still has the script's own slot. Node 0 has taken back the slot of the other key.
+    [Theory]
+    [InlineData(1)] // node 1 learns that from its own election
+    [InlineData(4)] // or from a lender
+    public void A_script_whose_slots_are_at_two_hubs_runs_at_the_first_hub(int lender) =>
+        Run(
+            async (cluster, a, _) =>
+            {
+                var (found, other) = (cluster.KeyOf(lender, 5, 6), cluster.KeyOf(2, 3, 4));
+                await cluster.StopAsync(0);
+                Assert.Equal("[1 1]", await cluster.ExecAsync(3, $"incr {a}", $"incr {found}"));
+                await cluster.StartAsync(0);
+                Assert.Equal("[2 1]", await cluster.ExecAsync(0, $"incr {found}", $"incr {other}"));
+
+                var script = Words.Of("eval", $"return {{redis.call('incr', KEYS[1]), redis.call('incr', '{found}')}}", 1, $"{a}");
+                Assert.Equal("[2 3]", Asking.Text(await cluster.Nodes[3].Engine.Commands.RunAsync(script)));
+            }
+        );
+
     [Fact]
     public void A_slot_without_a_quorum_fails_only_the_jobs_that_use_it() =>
         Run(
