@@ -35,6 +35,16 @@ public sealed partial class ToystoreNode
         return port is > 0 and <= ushort.MaxValue ? new Core.Placement.Endpoint(redis.Host, port.Value).ToString() : null;
     }
 
+    /// <summary>Waits for a member to answer a ping, for the request timeout at most.</summary>
+    internal async Task PingAsync(string member)
+    {
+        if (_node?.Engine is { } engine && NodeId.TryParse(member, out var id) && id != engine.Snapshot.Self)
+        {
+            var deadline = Deadline.After(_options.Timeout, _time);
+            await engine.Peers.CallAsync(id, engine.Snapshot.Epoch, PeerRequest.Probe.Instance, deadline, CancellationToken.None);
+        }
+    }
+
     /// <summary>Tells a member that this node's Sentinel is sending a client to it. Ends with the request timeout at the latest.</summary>
     internal async Task ReferAsync(string client, string member, string master)
     {

@@ -13,7 +13,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     private const string ModeSetting = "redis-mode";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100); // no client waits longer for a silent member
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100); // for a silent member other than the master
 
     private readonly Lock _lock = new(); // guards the two fields below
     private Task _survey = Task.CompletedTask;
@@ -28,7 +28,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
             return new SentinelView.NoMaster(problem);
         }
 
-        await RefreshAsync();
+        await RefreshAsync(session);
         var findings = _findings!;
         if (!findings.HasQuorum)
         {
@@ -74,17 +74,27 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
 
     private Task WaitBrieflyAsync(Task task) => task.IsCompleted ? task : Task.WhenAny(task, Task.Delay(WaitMax, time));
 
-    private Task RefreshAsync()
+    private async Task RefreshAsync(RespSession session)
     {
         var survey = SurveySince(time.GetTimestamp() - (long)(Interval.TotalSeconds * time.TimestampFrequency));
 
         // Some clients keep the first list of Sentinels that they get, and none may be refused because of an old survey.
-        if (_findings is not { HasQuorum: true })
+        if (_findings is not { HasQuorum: true } last)
         {
-            return survey;
+            await survey;
+            return;
         }
 
-        return time.GetElapsedTime(Volatile.Read(ref _startedAt)) < WaitMax ? WaitBrieflyAsync(survey) : Task.CompletedTask;
+        if (time.GetElapsedTime(Volatile.Read(ref _startedAt)) < WaitMax)
+        {
+            await WaitBrieflyAsync(survey);
+        }
+
+        // The silent member may be the master. It knows of its partition before membership does, and may have just sent this client away.
+        if (!survey.IsCompleted && RedisNodes.For(session, await cluster.RingAsync(), last.Avoided) is [var master, ..])
+        {
+            await Task.WhenAny(survey, node?.PingAsync(master.Id) ?? survey);
+        }
     }
 
     // Returns the latest survey. Starts one if none is running, and the last began before a timestamp.

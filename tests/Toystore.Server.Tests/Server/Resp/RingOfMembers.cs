@@ -15,12 +15,15 @@ internal sealed class RingOfMembers : IClusterView
     /// <summary>The write quorum; null for a majority.</summary>
     public int? W { get; set; }
 
+    /// <summary>The wait for the members' answers.</summary>
+    public Func<Task> BeforeStatus { get; set; } = static () => Task.CompletedTask;
+
     public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) => new(Ring);
 
-    // Those that are up have something to say of themselves.
-    public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>
-        new(
-            new ClusterStatus(
+    public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
+    {
+        await BeforeStatus();
+        return new ClusterStatus(
                 "c",
                 Ring.Epoch,
                 "n1",
@@ -46,8 +49,8 @@ internal sealed class RingOfMembers : IClusterView
                             : null
                     )),
                 ]
-            )
-        );
+            );
+    }
 
     public ValueTask<HintsReport> HintsAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

@@ -70,6 +70,25 @@ public sealed class SentinelTests
     }
 
     [Fact]
+    public async Task An_idle_Sentinel_waits_for_a_slow_survey_instead_of_naming_an_old_master()
+    {
+        await using var client = _server.Connect();
+        var before = await client.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster");
+        _server.Cluster.Draining = $"n{before[^2]}";
+        _server.Cluster.BeforeStatus = () => Task.Delay(TimeSpan.FromSeconds(1), _server.Time);
+        _server.Time.Advance(TimeSpan.FromSeconds(3));
+
+        var after = client.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster");
+        while (!after.IsCompleted)
+        {
+            _server.Time.Advance(TimeSpan.FromMilliseconds(50));
+            await Task.Delay(1, TestContext.Current.CancellationToken);
+        }
+
+        Assert.Matches($@"^\[127.0.0.1 710[^{before[^2]}]]$", await after);
+    }
+
+    [Fact]
     public async Task Each_port_says_that_a_command_belongs_to_the_other()
     {
         await using var sentinel = _server.Connect();
