@@ -251,6 +251,9 @@ internal sealed class BenchCluster : IAsyncDisposable
     public static Process Begin(params string[] args)
     {
         var info = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true, UseShellExecute = false };
+
+        // The order that `dev` and `init` choose. Builds without that setting would refuse its flag, but ignore its variable.
+        info.Environment.TryAdd("TOYSTORE_INITIAL_ORDER", "all");
         foreach (var arg in args)
         {
             info.ArgumentList.Add(arg);

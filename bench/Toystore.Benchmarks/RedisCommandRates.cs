@@ -29,19 +29,44 @@ internal static class RedisCommandRates
         );
         var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each server, after one to warm up.");
         var builds = BenchOptions.Builds();
+        var sizes = new Option<int[]>("--nodes")
+        {
+            Description = "The size of a cluster. May be repeated.",
+            DefaultValueFactory = _ => [1, 3],
+        };
+        var only = new Option<string[]>("--only") { Description = "A load to run, such as SET, instead of all. May be repeated." };
+        only.AcceptOnlyFromAmong([.. Loads(requests: 0).Select(static load => load.Name)]);
         var (redis, valkey, kvrocks) = (
             Server("--redis", "redis-server"),
             Server("--valkey", "valkey-server"),
             Server("--kvrocks", "kvrocks")
         );
-        var command = new RootCommand("Compares the rates of Redis commands.") { requests, rounds, builds, redis, valkey, kvrocks };
+        var command = new RootCommand("Compares the rates of Redis commands.")
+        {
+            requests,
+            rounds,
+            builds,
+            sizes,
+            only,
+            redis,
+            valkey,
+            kvrocks,
+        };
         command.SetAction(
             async (parsed, _) =>
             {
                 await using var rivals = new RedisRivals(FirstPort - 10, "everysec", withGarnet: false);
                 await rivals.StartThoseFoundAsync(output, parsed.GetValue(redis)!, parsed.GetValue(valkey)!, parsed.GetValue(kvrocks)!);
-                var loads = Loads(parsed.GetValue(requests));
-                await CompareAsync(output, rivals.Contenders, parsed.GetValue(builds)!, loads, parsed.GetValue(rounds));
+                var chosen = parsed.GetValue(only) ?? [];
+                var loads = Array.FindAll(Loads(parsed.GetValue(requests)), load => chosen.Length == 0 || chosen.Contains(load.Name));
+                await CompareAsync(
+                    output,
+                    rivals.Contenders,
+                    parsed.GetValue(builds)!,
+                    parsed.GetValue(sizes)!,
+                    loads,
+                    parsed.GetValue(rounds)
+                );
             }
         );
         return command.Parse(args).InvokeAsync();
@@ -60,15 +85,29 @@ internal static class RedisCommandRates
             RedisLoads.Benchmark("HSET", Pipeline, requests, "HSET", $"hash:{Any}", "absexp", "-1", "sldexp", "-1", "data", Value),
             RedisLoads.Benchmark("HMGET", Pipeline, requests, "HMGET", $"hash:{Any}", "absexp", "sldexp", "data"),
             RedisLoads.Benchmark("EVAL", Pipeline, requests, "EVAL", RateLimiter, "1", $"rate:{Any}", "60000"),
+            RedisLoads.Benchmark("LPUSH", Pipeline, requests / 3, "LPUSH", $"list:{Any}", "item"),
+            RedisLoads.Benchmark("MGET", Pipeline, requests / 3, ["MGET", .. Enumerable.Repeat($"key:{Any}", 10)]),
+            new("DEL", requests / 3, (port, _) => RedisLoads.BenchmarkAsync(port, requests, ["DEL", $"key:{Any}"], Pipeline, requests / 3))
+            {
+                PrepareAsync = port => RedisLoads.BenchmarkAsync(port, requests, "set", Pipeline, 2 * requests),
+            },
+            RedisPatterns.Mixed(requests),
         ];
 
-    private static async Task CompareAsync(TextWriter output, List<Contender> rivals, Build[] others, RedisLoad[] loads, int rounds)
+    private static async Task CompareAsync(
+        TextWriter output,
+        List<Contender> rivals,
+        Build[] others,
+        int[] sizes,
+        RedisLoad[] loads,
+        int rounds
+    )
     {
         var (contenders, clusters) = (new List<Contender>(rivals), new List<BenchCluster>());
         var ratios = new List<(Contender Own, Contender Other)>();
         try
         {
-            foreach (var nodes in (int[])[1, 3])
+            foreach (var nodes in sizes)
             {
                 var first = contenders.Count;
                 foreach (var build in others.Append(new Build(ThisBuild, BenchCluster.Toystore)))
@@ -77,7 +116,7 @@ internal static class RedisCommandRates
                     clusters.Add(cluster);
                     await cluster.StartAsync();
                     await cluster.RestAsync();
-                    contenders.Add(cluster.AsContender($"{build.Name}, {(nodes == 1 ? "one node" : "three nodes")}"));
+                    contenders.Add(cluster.AsContender($"{build.Name}, {(nodes == 1 ? "one node" : $"{nodes} nodes")}"));
                 }
 
                 ratios.AddRange(contenders[first..^1].Concat(nodes == 1 ? rivals : []).Select(other => (contenders[^1], other)));

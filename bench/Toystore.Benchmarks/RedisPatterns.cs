@@ -44,6 +44,21 @@ internal static class RedisPatterns
         }),
     ];
 
+    /// <summary>Returns a load of 80 % <c>GET</c>, 10 % <c>SET</c> and 10 % <c>INCR</c>, from 200 callers.</summary>
+    public static RedisLoad Mixed(int calls) =>
+        Of(
+            "mixed",
+            calls,
+            static (database, key) =>
+                (key % 10) switch
+                {
+                    0 => database.StringSetAsync($"mixed{key / 10}", "value"),
+                    5 => database.StringIncrementAsync($"count{key}"),
+                    _ => database.StringGetAsync($"mixed{key * 7 % Keys}"),
+                },
+            callers: 200
+        );
+
     public static async Task<int> RunAsync(TextWriter output, int rounds)
     {
         await using var cluster = new BenchCluster(3, FirstPort, "os") { IsStandalone = true };

@@ -24,32 +24,32 @@ internal sealed class RingOfMembers : IClusterView
     {
         await BeforeStatus();
         return new ClusterStatus(
-                "c",
-                Ring.Epoch,
-                "n1",
-                true,
-                "All is well.",
-                3,
-                Ring.Members.Count,
-                (Ring.Members.Count / 2) + 1,
-                W ?? (Ring.Members.Count / 2) + 1,
-                [
-                    .. Ring.Members.Select(member => new MemberStatus(
-                        member.Id,
-                        "z",
-                        1,
-                        "127.0.0.1:1",
-                        null,
-                        member.Redis,
-                        1,
-                        member.Up,
-                        null,
-                        member.Up
-                            ? new NodeStatus("1", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, "os", null) { IsDraining = member.Id == Draining }
-                            : null
-                    )),
-                ]
-            );
+            "c",
+            Ring.Epoch,
+            "n1",
+            true,
+            "All is well.",
+            3,
+            Ring.Members.Count,
+            (Ring.Members.Count / 2) + 1,
+            W ?? (Ring.Members.Count / 2) + 1,
+            [
+                .. Ring.Members.Select(member => new MemberStatus(
+                    member.Id,
+                    "z",
+                    1,
+                    "127.0.0.1:1",
+                    null,
+                    member.Redis,
+                    1,
+                    member.Up,
+                    null,
+                    member.Up
+                        ? new NodeStatus("1", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, "os", null) { IsDraining = member.Id == Draining }
+                        : null
+                )),
+            ]
+        );
     }
 
     public ValueTask<HintsReport> HintsAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

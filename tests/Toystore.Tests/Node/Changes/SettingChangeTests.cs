@@ -24,8 +24,7 @@ public sealed class SettingChangeTests
         });
 
     [Fact]
-    public void A_plan_changes_nothing() =>
-        Run(ClusterLevel.OfOneOrder, static async (world, changes) =>
+    public void A_plan_changes_nothing() => Run(ClusterLevel.OfOneOrder, static async (world, changes) =>
         {
             Assert.True((await changes.ChangeAsync(Set("order", "slot") with { PlanOnly = true })).Done);
             await world.PassAsync(2000);
