@@ -242,6 +242,13 @@ public sealed record NodeStatus(
     /// </summary>
     public int SlotsUnknown { get; init; }
 
+    /// <summary>
+    /// Slots whose leaders have yet to confirm that no atomic operation is open, 0 to 16384. That takes some seconds after a restart.
+    /// Meanwhile a <c>GET</c> or <c>SET</c> needs the other owners, or the leader.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int SlotsUnconfirmed { get; init; }
+
     /// <summary>The node's use of TLS with the other nodes: <c>accept</c>, <c>prefer</c> or <c>require</c>; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PeerTls { get; init; }

@@ -115,6 +115,7 @@ internal sealed class OperatorParts
             HintsDelivered = counters.DeliveredHints,
             HintsDropped = counters.DroppedHints,
             SlotsUnknown = _copies.Known.LackingCount,
+            SlotsUnconfirmed = _copies.Replica.Holds.CountUnsureSlots(),
         };
     }
 }

@@ -58,6 +58,13 @@ internal static class DrainCommand
                 return ExitCode.Done;
             }
 
+            if (!parsed.GetValue(force) && !await AwaitRestartedAsync(cluster, status, id, cancellationToken))
+            {
+                await terminal.Error.WriteLineAsync(
+                    "Another node has not caught up since its restart. A few writes may get an unknown outcome when this one stops."
+                );
+            }
+
             return await WaitAsync(
                 client,
                 id,
@@ -68,6 +75,30 @@ internal static class DrainCommand
             );
         });
         return command;
+    }
+
+    // A node that has just restarted does not count for a SET yet, so stopping another would leave the SETs under way without a quorum.
+    private static async Task<bool> AwaitRestartedAsync(
+        ToystoreHttpClient cluster,
+        ClusterStatus status,
+        string id,
+        CancellationToken cancellationToken
+    )
+    {
+        var time = TimeProvider.System;
+        var begun = time.GetTimestamp();
+        while (status.Members.Any(member => member.Id != id && member.Node is { SlotsUnconfirmed: > 0 }))
+        {
+            if (time.GetElapsedTime(begun) >= PatienceDefault)
+            {
+                return false;
+            }
+
+            await Task.Delay(Pause, time, cancellationToken);
+            status = await cluster.StatusAsync(cancellationToken);
+        }
+
+        return true;
     }
 
     private static async Task<int> WaitAsync(

@@ -32,6 +32,9 @@ internal sealed class KeyHolds
     /// <summary>The number of holds: one for each round and slot.</summary>
     public int Count => _holds.Count;
 
+    /// <summary>The number of slots that are held whole.</summary>
+    public int WholeSlots => _holds.Keys.Count(static id => id.Round == AllKeys);
+
     /// <summary>The number of notices.</summary>
     public int Notices => _notices.Count;
 

@@ -231,6 +231,21 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         return anyRemain;
     }
 
+    /// <summary>Returns the number of slots that are held whole.</summary>
+    public int CountUnsureSlots()
+    {
+        var count = 0;
+        foreach (var stripe in _stripes)
+        {
+            lock (stripe.Lock)
+            {
+                count += stripe.Holds.WholeSlots;
+            }
+        }
+
+        return count;
+    }
+
     /// <summary>Returns the numbers of holds and notices.</summary>
     public IEnumerable<QueueReading> Queues() =>
         [

@@ -29,6 +29,22 @@ public sealed class DrainCommandTests
     }
 
     [Fact]
+    public async Task It_first_waits_for_a_node_that_has_just_restarted()
+    {
+        var (unconfirmed, whenDrained) = (3, -1);
+        await using var node = await NodeAsync(
+            (method, _) =>
+            {
+                whenDrained = method == "POST" ? unconfirmed : whenDrained;
+                return Report(underway: 0);
+            },
+            unconfirmed: () => unconfirmed = Math.Max(0, unconfirmed - 1)
+        );
+        Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("drain", "n2", "--node", node.HostAndPort));
+        Assert.Equal(0, whenDrained);
+    }
+
+    [Fact]
     public async Task It_gives_up_when_its_time_is_over_and_says_what_follows()
     {
         await using var node = await NodeAsync((_, _) => Report(underway: 1));
@@ -122,7 +138,8 @@ public sealed class DrainCommandTests
         string hints = NoHints,
         string reachable = "true",
         string state = "alive",
-        int unknown = 0
+        int unknown = 0,
+        Func<int>? unconfirmed = null
     )
     {
         ScriptedNode? node = null;
@@ -143,7 +160,7 @@ public sealed class DrainCommandTests
         string Status(string address) =>
             $$"""{"cluster":"c","epoch":"1.1","asked":"n1","healthy":true,"summary":"s","n":3,"copies":3,"r":2,"w":2,"members":[{{Member("n1", address, "true", "alive", 0)}},{{Member("n2", address, "true", "alive", 0)}},{{Member("n3", null, reachable, state, unknown)}}]}""";
 
-        static string Member(string id, string? http, string reachable, string state, int unknown) =>
-            $$$"""{"id":"{{{id}}}","zone":"z","weight":1,"peer":"127.0.0.1:1","http":{{{(http is null ? "null" : $"\"{http}\"")}}},"redis":null,"slots":5,"reachable":{{{reachable}}},"problem":null,"node":{"version":"1","processId":1,"uptimeSeconds":1,"processorSeconds":1,"residentBytes":1,"allocatedBytes":1,"reads":1,"writes":1,"failures":0,"readRepairs":0,"hedges":0,"corruptRecords":0,"bytesUsed":1,"bytesFree":1,"durability":"os","problem":null,"slotsUnknown":{{{unknown}}}},"membership":{"state":"{{{state}}}","forSeconds":1,"by":null}}""";
+        string Member(string id, string? http, string reachable, string state, int unknown) =>
+            $$$"""{"id":"{{{id}}}","zone":"z","weight":1,"peer":"127.0.0.1:1","http":{{{(http is null ? "null" : $"\"{http}\"")}}},"redis":null,"slots":5,"reachable":{{{reachable}}},"problem":null,"node":{"version":"1","processId":1,"uptimeSeconds":1,"processorSeconds":1,"residentBytes":1,"allocatedBytes":1,"reads":1,"writes":1,"failures":0,"readRepairs":0,"hedges":0,"corruptRecords":0,"bytesUsed":1,"bytesFree":1,"durability":"os","problem":null,"slotsUnconfirmed":{{{(id == "n3" ? unconfirmed?.Invoke() ?? 0 : 0)}}},"slotsUnknown":{{{unknown}}}},"membership":{"state":"{{{state}}}","forSeconds":1,"by":null}}""";
     }
 }

@@ -238,6 +238,7 @@ public sealed class HoldTests
                 await cluster.StartAsync(1);
                 await cluster.PassAsync(1500);
                 Assert.Equal((HoldState.Unsure, HoldState.Free), (cluster.StateAt(1, key), cluster.StateAt(1, "elsewhere")));
+                Assert.Equal(1, cluster.HoldsAt(1).CountUnsureSlots());
                 await cluster.PassAsync(3000);
                 Assert.Empty(cluster.Holders(key));
             }
