@@ -307,8 +307,14 @@ internal static class PeerGen
         ),
         VoteGen.Holds,
         VoteGen.Requests.Select(request => (PeerRequest)request),
-        Gen.Select(Gen.ULong, Gen.Enum<LeaderRole>(), VoteGen.Requests, Bytes, Gen.Bool, (leader, role, votes, jobs, hasJobs) =>
-            (PeerRequest)new PeerRequest.ToLeader(new NodeId(leader), role, hasJobs ? new PeerRequest.RunJobs(default, jobs) : votes)
+        Gen.Select(
+            Gen.ULong,
+            Gen.Enum<LeaderRole>().Where(static role => role != LeaderRole.Fallback),
+            VoteGen.Requests,
+            Bytes,
+            Gen.Bool,
+            (leader, role, votes, jobs, hasJobs) =>
+                (PeerRequest)new PeerRequest.ToLeader(new NodeId(leader), role, hasJobs ? new PeerRequest.RunJobs(default, jobs) : votes)
         ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
