@@ -39,6 +39,9 @@ public sealed record ReadOptions
     /// <summary>True if a write will build on the answer, so that it must not be stale. Not sent to other nodes.</summary>
     internal bool RefusesStale { get; init; }
 
+    /// <summary>True if the read only checks an earlier one, and so counts as no request. Not sent to other nodes.</summary>
+    internal bool IsRepeated { get; init; }
+
     /// <summary>
     /// True for the read of a Redis client, which fails if a round holds the key (<see cref="ReadOutcome.Unavailable.IsHeld"/>), and obeys
     /// the setting <c>without-majority</c>. Not sent to other nodes.

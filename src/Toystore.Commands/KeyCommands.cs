@@ -51,7 +51,7 @@ internal static class KeyCommands
             },
             WritesAnywhere("copy", -3, CopyAsync) with
             {
-                IsAtomic = static request => !Enumerable.Range(3, request.Count - 3).Any(word => request.Is(word, "REPLACE"u8)),
+                MergesAlone = static request => Enumerable.Range(3, request.Count - 3).Any(word => request.Is(word, "REPLACE"u8)),
                 FindTarget = static _ => 2,
                 MayUseOtherDatabase = true,
                 Events = EventRule.Named("copy_to"),

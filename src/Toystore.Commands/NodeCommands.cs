@@ -130,7 +130,10 @@ internal static class NodeCommands
 
         if ((KeyType)type <= KeyType.String)
         {
-            return new KeyContent(parts is [Reply.Bulk(var bytes)] ? new Value(bytes, null, MomentOf(expiry)) : null);
+            var (contentType, encoding) = (all.ElementAtOrDefault(3) as Reply.Simple, all.ElementAtOrDefault(4) as Reply.Simple);
+            return parts is [Reply.Bulk(var bytes)]
+                ? new KeyContent(new Value(bytes, contentType?.Text, MomentOf(expiry)) { ContentEncoding = encoding?.Text })
+                : default(KeyContent);
         }
 
         var collection = new Collection((KeyType)type);
@@ -185,7 +188,10 @@ internal static class NodeCommands
                 ? Reply.Of([new Reply.Bulk(value.Bytes)])
                 : Reply.Of(HashCommands.NamesAndValues(content.Collection?.All)),
             .. HashCommands.ExpiriesOf(content.Collection is { HasExpiring: true } hash ? hash.All : []),
+            .. content.String is { } typed ? (Reply[])[ReplyOf(typed.ContentType), ReplyOf(typed.ContentEncoding)] : [],
         ]);
+
+    private static Reply ReplyOf(string? header) => header is null ? Reply.Null.Instance : new Reply.Simple(header);
 
     private static ValueTask<Reply> CopyAsync(IKeys keys, Words request) =>
         keys.CopyAsync(request.Key(1), request.Key(2), replaces: request.Integer(3) == 1, moves: request.Integer(4) == 1);

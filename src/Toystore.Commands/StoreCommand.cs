@@ -21,6 +21,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, bool> IsAtomic { get; init; } = static _ => false;
 
+    /// <summary>The function that says whether a request that <see cref="IsAtomic"/> merges outside a transaction; null if none.</summary>
+    public Func<Words, bool>? MergesAlone { get; init; }
+
     /// <summary>The function that says whether a request is a plain write, which any owner takes without the leader.</summary>
     public Func<Words, bool> IsPlain { get; init; } = static _ => false;
 

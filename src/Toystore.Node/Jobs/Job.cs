@@ -162,7 +162,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             sum.IsWrite |= writes;
             sum.Level = Math.Max(sum.Level, command.Level);
             sum.HasRead |= !writes;
-            sum.IsAtomic |= command.IsAtomic(request);
+            sum.IsAtomic |= command.IsAtomic(request) && (IsTransaction || command.MergesAlone?.Invoke(request) != true);
             for (var word = 0; word < request.Count; word++)
             {
                 sum.Bytes += request[word].Length;

@@ -11,7 +11,7 @@ namespace Toystore.Node.Requests;
 /// One request's walk to the node that runs it, for Redis jobs and conditional writes alike. The caller asks the node of
 /// <see cref="Choice"/> and passes its reply to <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
 /// </summary>
-/// <remarks>From level 7 on, this is the one place that decides on a fallback (docs/protocols/fallback.md).</remarks>
+/// <remarks>From level 7 on, the search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch
 {
     private const int RedirectsMax = 4;
@@ -140,10 +140,18 @@ internal struct LeaderSearch
     private void SkipWithoutMajority()
     {
         var asked = Choice;
-        Refusal = NoMajority;
+        Refusal = _kind == OperationKind.Merging || _cluster.RefusesWithoutMajority ? NoMajority : Refusals.TooFewVoters;
         _relay = default;
         if (_slot is not { } slot || asked.IsFallback || _deadline.HasPassed(_parts.Time))
         {
+            Choice = default;
+            return;
+        }
+
+        // If this node reaches everybody, only the hub is cut off, and it is about to give up its role.
+        if (asked.Role != LeaderRole.Owner && _parts.Leaders.Others().TrueForAll(_parts.Leaders.CanReach))
+        {
+            Refusal = Refusals.NoLeader;
             Choice = default;
             return;
         }
@@ -167,7 +175,7 @@ internal struct LeaderSearch
     {
         var (asked, node) = (Choice, Choice.Node!.Value);
         var isStandIn = asked.Role == LeaderRole.Owner && !_cluster.Ring.Owners(_slot!.Value).Contains(node);
-        if (!isStandIn)
+        if (!isStandIn && (wasReached || _withoutMajority.Length == 0))
         {
             Refusal = refusal;
         }
@@ -241,6 +249,11 @@ internal struct LeaderSearch
         }
 
         var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);
+        if (_withoutMajority.Length > 0 && choice.Node is { } next && stateOf(next) == CandidateState.Silent)
+        {
+            return default; // a refusal is better than an unknown outcome
+        }
+
         if (!choice.IsFallback || !_cluster.HasOneOrder)
         {
             return choice;

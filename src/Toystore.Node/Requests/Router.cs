@@ -36,7 +36,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = parts.Observer.Begin(Operation.Get, key);
+        var request = options is { IsRepeated: true } ? default : parts.Observer.Begin(Operation.Get, key);
         options ??= DefaultRead;
         if (options.Policy == ConflictPolicy.Replace)
         {

@@ -68,7 +68,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
         var needsNoHub =
             (job.OnlySlot == slot || job.Purpose != SlotPurpose.None) && (request.Role != LeaderRole.Borrower || !job.IsAtomic);
         return failed.Redirect is { } leader ? new Admission.Redirected(leader)
-            : needsNoHub ? new Admission.Redirected(Fallbacks.RedirectOfHub(job, failed.Refusal))
+            : needsNoHub ? new Admission.Redirected(Fallbacks.RedirectOfHub(request, job, failed.Refusal))
             : Parts.Coordination.Cluster.IsSince(slot, Cluster.Topology.SinceOf(slot)) ? new Admission.Refused(failed.Refusal!)
             : Admission.Later;
     }

@@ -18,11 +18,12 @@ internal static class Fallbacks
     /// True if a job that cannot be voted on gets <see cref="Redirect.ToFallback"/>. <paramref name="refusal"/>: the reason; null if too
     /// few owners have answered a read.
     /// </summary>
+    /// <remarks>An atomic operation never falls back, but gets the redirect if another owner may do better.</remarks>
     public static bool IsOffered(Job job, WriteOutcome.NotDone? refusal) =>
-        job is { IsOrdered: true, IsAtomic: false } && refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
+        job.IsAtomic ? refusal == Refusals.TooFewVoters : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
 
     /// <summary>Returns the redirect of a job whose only slot the hub has failed to borrow.</summary>
     /// <remarks>The owners would send a slot with an interrupted transaction back to the hub.</remarks>
-    public static Redirect RedirectOfHub(Job job, WriteOutcome.NotDone? refusal) =>
-        refusal == Refusals.Interrupted && IsOffered(job, refusal) ? Redirect.ToFallback : Redirect.ToOwners;
+    public static Redirect RedirectOfHub(JobRequest request, Job job, WriteOutcome.NotDone? refusal) =>
+        refusal == Refusals.Interrupted && MustBeVoted(request, job) && IsOffered(job, refusal) ? Redirect.ToFallback : Redirect.ToOwners;
 }

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -192,6 +193,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     private JobOutcome OutcomeWithoutVote(Job job)
     {
         var refusal = authority.Refusal ?? opened.Transient;
+        if (refusal is null && MayHaveMetSlowOwners() && authority.LeadOf(authority.Home) is { } lead)
+        {
+            lead.End(); // an election gives the owners more time, and tells why they do not answer
+            return JobOutcome.NextRound;
+        }
+
         if (Fallbacks.IsOffered(job, refusal))
         {
             authority.DistrustOwnCopies(); // a saved read would commit the next round to a vote
@@ -200,6 +207,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
         return refusal == Refusals.NoLeader && !job.NeedsBallot ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
     }
+
+    // True if a read may have timed out although all owners seem to be up. Owners that lack a key or disk space say so at once.
+    private bool MayHaveMetSlowOwners() =>
+        Time.GetUtcNow() - Keys.Now > Parts.Coordination.Limits.Timeout / 16
+        && authority.Cluster.Ring.Owners(authority.Home).ToArray().All(owner => Parts.Coordination.Reaches(authority.Cluster, owner));
 
     private JobQueries NewQueries(JobRequest request, Job job, QueryState state)
     {

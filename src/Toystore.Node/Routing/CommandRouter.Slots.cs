@@ -20,6 +20,7 @@ internal sealed partial class CommandRouter : IFollowUp
     /// <inheritdoc/>
     bool IFollowUp.Follows(Job job, Reply reply) =>
         reply is Reply.Needs
+        || MayUseStandIn(job, reply)
         || (Errors.IsUnavailable(reply) && MayLeaveHub(job))
         || (JobRunner.IsTooLarge(reply) && !job.IsTransaction && (MayLeaveHub(job) || KeyParts.CanSplit(job)));
 
@@ -31,13 +32,20 @@ internal sealed partial class CommandRouter : IFollowUp
             return await RunWithForeignKeysAsync(AsStep(job), job.OnlySlot ?? default, needs);
         }
 
+        if (MayUseStandIn(job, reply))
+        {
+            return await RunWithStandInAsync(job, reply);
+        }
+
         return JobRunner.IsTooLarge(reply) || await FallsBackAsync(job, reply) ? await RunInStepsAsync(job) : reply;
     }
 
     // True for a job that may need the hub, but could also run in steps.
     private static bool MayLeaveHub(Job job) =>
         job.RunAsPipeline is not null
-        || (job is { Order: JobOrder.All, AlwaysSpansSlots: false, Keys.IsEmpty: false } && (job.OnlySlot is null || job.MayUseOtherKeys));
+        || (job is { Order: JobOrder.All, AlwaysSpansSlots: false, Keys.IsEmpty: false } && (job.OnlySlot is null || ReadsAnyKey(job)));
+
+    private static bool ReadsAnyKey(Job job) => !job.IsTransaction && Job.CommandOf(job.Commands[0]).ReadsAnyKey;
 
     // A step has no client, since its job holds the place among that client's requests.
     private static Job AsStep(Job job) => job with { Client = null, Order = job.IsOrdered ? JobOrder.Slot : JobOrder.None };
@@ -81,7 +89,7 @@ internal sealed partial class CommandRouter : IFollowUp
             return false;
         }
 
-        if (!job.IsTransaction && job.MayUseOtherKeys)
+        if (ReadsAnyKey(job))
         {
             return LacksMajority(refusal); // its slots are not known here
         }
@@ -144,7 +152,7 @@ internal sealed partial class CommandRouter : IFollowUp
             var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
-                return reply;
+                return MayUseStandIn(job, reply) ? await RunWithStandInAsync(job, reply) : reply;
             }
 
             if (!job.IsScriptOrTransaction)

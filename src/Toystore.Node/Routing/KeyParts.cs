@@ -52,7 +52,8 @@ internal static class KeyParts
             replies.AddRange(await Task.WhenAll(wave.Select(part => RunPartAsync(part).AsTask())));
         }
 
-        return Errors.OfSeveral(replies) ?? Join(parts, replies);
+        // A part that has found nothing to delete does not make the others' refusal a partial write.
+        return Errors.OfSeveral(replies.FindAll(static reply => reply != Reply.Zero)) ?? Join(parts, replies);
 
         // A word that is no valid key names nothing, in whichever part.
         Slot SlotAt(int position) => Slot.Of(request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : job.Keys[0]);

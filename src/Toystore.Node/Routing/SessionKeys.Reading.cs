@@ -104,7 +104,7 @@ internal sealed partial class SessionKeys
         async ValueTask<Reply> IsSameAsync(int index)
         {
             var key = seen[index].Key;
-            return Reply.Of(Sighting.Of(key, await store.GetAsync(key, OrderedRead)) == seen[index]);
+            return Reply.Of(Sighting.Of(key, await store.GetAsync(key, RepeatedRead)) == seen[index]);
         }
     }
 

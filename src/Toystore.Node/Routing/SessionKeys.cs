@@ -41,6 +41,7 @@ internal sealed partial class SessionKeys(
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly ReadOptions OrderedRead = Read with { IsOrdered = true };
+    private static readonly ReadOptions RepeatedRead = OrderedRead with { IsRepeated = true };
     private static readonly WriteOptions OrderedWrite = Write with { IsOfRedis = true };
 
     /// <summary>The client.</summary>

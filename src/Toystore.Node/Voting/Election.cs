@@ -140,9 +140,17 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             );
         }
 
+        // A busy rival may have used up the time. Owners that miss the rest are not out of reach, which would cause a fallback.
+        var isHurried = cluster.HasOneOrder && deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
         calls.Send(deadline);
         await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each)));
         slots.ForEach(each => Conclude(calls, each));
+        if (isHurried && deadline.HasPassed(parts.Time))
+        {
+            slots
+                .FindAll(static each => each.Claim.Refusal == Refusals.TooFewVoters)
+                .ForEach(static each => each.Claim = Refusals.NoLeader);
+        }
     }
 
     // The readable owners come first among all, and only their promises count.

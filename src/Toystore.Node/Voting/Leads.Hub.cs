@@ -176,7 +176,11 @@ internal sealed partial class Leads
     {
         if (lender is not { } node)
         {
-            return Array.ConvertAll(slots, static _ => (Claim)VotingParts.RefusalOf(VoteVerdict.Unreachable));
+            // A lender that was busy until the deadline is not out of reach.
+            var isLate = cluster.HasOneOrder && deadline.HasPassed(parts.Time);
+            return Array.ConvertAll(slots, each =>
+                (Claim)(isLate && parts.Coordination.ReachesMajority(cluster, each.Slot) ? Refusals.NoLeader : Refusals.TooFewVoters)
+            );
         }
 
         if (node == cluster.Self)

@@ -72,10 +72,7 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
                 "The disks of the key's owners are full; nothing was written. Delete keys, or add space."
             ),
             VoteVerdict.ReadOnly => new(NotDoneReason.ReadOnly, "The disks of the key's owners refuse writes; nothing was written."),
-            VoteVerdict.Unreachable or VoteVerdict.Unsure => new(
-                NotDoneReason.Unavailable,
-                "An atomic operation needs a majority of the key's owners, and too few can be reached; nothing was done. Try again when more nodes are up."
-            ),
+            VoteVerdict.Unreachable or VoteVerdict.Unsure => Refusals.TooFewVoters,
             VoteVerdict.Refilling => new(
                 NotDoneReason.Unavailable,
                 "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."

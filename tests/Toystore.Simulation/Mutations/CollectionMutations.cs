@@ -89,8 +89,8 @@ internal static class CollectionMutations
                 "A pop is done on any side of a partition, as an add is.",
                 new Edit(
                     Job,
-                    "sum.IsAtomic |= command.IsAtomic(request);",
-                    "sum.IsAtomic |= command.IsAtomic(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"));"
+                    "sum.IsAtomic |= command.IsAtomic(request)",
+                    "sum.IsAtomic |= command.IsAtomic(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"))"
                 )
             ),
             new(

@@ -12,12 +12,60 @@ internal static class OrderMutations
             "RENAME and MSETNX run key by key, although the cluster has a hub.",
             new Edit(
                 "src/Toystore.Node/Routing/SessionKeys.cs",
-                "if (command.IsAtomicAcrossSlots &&",
-                "if (!IsPlanted && command.IsAtomicAcrossSlots &&"
+                "{ HasHub: true }) { return true;",
+                "{ HasHub: true }) { return !IsPlanted;"
             )
         )
         {
             From = (int)(Shape.FirstOrdered + Shape.FirstBatched),
+        },
+        new(
+            "merging-writes-are-not-voted",
+            "DEL, SADD and pushes run without a vote, although a majority is up.",
+            new Edit(
+                "src/Toystore.Node/Routing/CommandRouter.cs",
+                "job.Order = Order;",
+                "job.Order = IsPlanted && job is { IsWrite: true, OnlySlot: not null } ? JobOrder.None : Order;"
+            )
+        )
+        {
+            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
+        },
+        new(
+            "mset-in-parts",
+            "MSET and DEL run slot by slot, although the cluster orders all slots.",
+            new Edit(
+                "src/Toystore.Node/Routing/CommandRouter.Slots.cs",
+                "if (KeyParts.MustSplit(job))",
+                "if (KeyParts.MustSplit(job) || (IsPlanted && KeyParts.CanSplit(job) && job.OnlySlot is null))"
+            )
+        )
+        {
+            From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched),
+        },
+        new(
+            "mget-reads-once",
+            "MGET and EXISTS answer with what their first pass has found.",
+            new Edit(
+                "src/Toystore.Node/Routing/SessionKeys.Reading.cs",
+                "return await AreUnchangedAsync(seen) ?",
+                "return IsPlanted || await AreUnchangedAsync(seen) ?"
+            )
+        )
+        {
+            From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched),
+        },
+        new(
+            "fallback-with-majority",
+            "A job falls back as soon as its first owner does not answer.",
+            new Edit(
+                "src/Toystore.Node/Requests/LeaderSearch.cs",
+                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",
+                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.PassedOver is not null) };"
+            )
+        )
+        {
+            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
         },
     ];
 }

@@ -20,6 +20,12 @@ internal static class Refusals
     /// <summary>The refusal of an atomic operation for which no node could win a ballot in time, although enough owners are up.</summary>
     public static readonly WriteOutcome.NotDone NoLeader = Transient("The leader of the key's slot is changing; nothing was done.");
 
+    /// <summary>The refusal of an atomic operation whose owners do not answer.</summary>
+    public static readonly WriteOutcome.NotDone TooFewVoters = new(
+        NotDoneReason.Unavailable,
+        "An atomic operation needs a majority of the key's owners, and too few can be reached; nothing was done. Try again when more nodes are up."
+    );
+
     /// <summary>The refusal of an atomic operation whose slot has a vote that cannot be recovered yet.</summary>
     public static readonly WriteOutcome.NotDone Interrupted = new(
         NotDoneReason.Unavailable,

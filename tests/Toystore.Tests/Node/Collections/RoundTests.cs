@@ -64,15 +64,17 @@ public sealed class RoundTests
             }
         );
 
-    [Fact]
-    public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good() =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
+    [Theory]
+    [InlineData(ClusterLevel.OfBallots)]
+    [InlineData(ClusterLevel.OfOneOrder)] // the round runs again instead
+    public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good(int level) =>
+        RunAt(level, async (cluster, owners) =>
         {
             var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
             await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
             await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
             Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
-            Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
+            Assert.Equal(level == ClusterLevel.OfBallots, cluster.Fabric.Sent.Exists(sent => sent.Request is PeerRequest.Store));
             Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
             Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
             Assert.False(removed.Has(ValueKind.Element));

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -76,14 +77,95 @@ public sealed class FallbackTests
         );
 
     [Fact]
-    public void A_hub_that_is_cut_off_from_some_owners_splits_no_command() =>
+    public void An_atomic_operation_goes_on_to_an_owner_that_reaches_a_majority() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                cluster.Cut(1, 2);
+                cluster.Cut(1, 3);
+                Assert.Equal("1", await cluster.CallAsync(4, $"incr {key}"));
+            }
+        );
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_hub_that_is_cut_off_from_some_owners_splits_no_command(int leader) =>
+        Run(
+            async (cluster, _, other) =>
+            {
+                var key = cluster.KeyOf(leader, 2, 3);
+                cluster.Cut(0, 2);
+                cluster.Cut(0, 3);
+                Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(4, $"mset {key} 1 {other} 1"));
+                cluster.Heal();
+                Assert.Equal("[nil nil]", await cluster.CallAsync(4, $"mget {key} {other}"));
+            }
+        );
+
+    [Fact]
+    public void A_leader_that_is_slow_to_yield_causes_no_fallback() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                cluster.Isolate(1);
+                await cluster.CallAsync(4, $"sadd {key} a");
+                cluster.Heal();
+                cluster.Link(1, 2).Delay = cluster.Link(1, 3).Delay = static () => TimeSpan.FromMilliseconds(5);
+                cluster.Lose(1, VoteKind.Yield, 2, 3);
+                Assert.Equal(("1", 0L), (await cluster.CallAsync(1, $"srem {key} a"), FallbacksOf(cluster)));
+            }
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)] // membership suspects the other side too
+    public void Until_silent_owners_are_declared_dead_a_write_ends_as_below_level_7_and_no_later(bool isNoticed)
+    {
+        Assert.InRange(MillisecondsAt(ClusterLevel.OfOneOrder), 0, MillisecondsAt(ClusterLevel.OfBallots) + 50);
+
+        double MillisecondsAt(int level)
+        {
+            var taken = TimeSpan.Zero;
+            TestCluster.Run(VotingWorld.Five with { Level = level }, async cluster =>
+            {
+                var key = cluster.KeyOf(1, 2, 3);
+                await cluster.CallAsync(1, $"sadd {key} a");
+                await cluster.PassAsync(1000);
+                foreach (var owner in (int[])[2, 3])
+                {
+                    cluster.Cut(1, owner, Passage.LoseRequest);
+                    cluster.Link(1, owner).Believed = Toystore.Node.Peers.PeerState.Suspect;
+                    cluster.Link(1, owner).IsSilent = isNoticed;
+                }
+
+                var began = cluster.Time.GetTimestamp();
+                Assert.Equal((level, "UNKNOWN"), (level, await cluster.CallAsync(1, $"sadd {key} b")));
+                taken = cluster.Time.GetElapsedTime(began);
+            });
+            return taken.TotalMilliseconds;
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Writes_that_merge_use_a_stand_in_while_one_owner_is_down_and_another_is_full(int full) =>
         Run(
             async (cluster, key, other) =>
             {
-                cluster.Cut(0, 2);
-                cluster.Cut(0, 3);
-                var reply = await cluster.CallAsync(4, $"mset {key} 1 {other} 1");
-                Assert.Equal(("CLUSTERDOWN", "[nil nil]"), (reply, await cluster.CallAsync(4, $"mget {key} {other}")));
+                await cluster.CallAsync(4, $"sadd {key} a");
+                await cluster.PassAsync(1000);
+                cluster.Part(3);
+                cluster.Nodes[full].Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full;
+                cluster.Nodes[full].Store.Writable = StoreWrite.Full;
+                foreach (var member in (string[])["b", "c", "d"])
+                {
+                    Assert.Equal("1", await cluster.CallAsync(4, $"sadd {key} {member}"));
+                }
+
+                Assert.Equal("OK", await cluster.CallAsync(4, $"mset {{{key}}}x 1 {other} 2"));
+                Assert.Equal("OOM", await cluster.CallAsync(4, $"incr {{{key}}}n"));
             }
         );
 

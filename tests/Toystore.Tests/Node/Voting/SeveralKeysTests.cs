@@ -100,6 +100,16 @@ public sealed class SeveralKeysTests
         });
 
     [Fact]
+    public void A_copy_in_another_slot_keeps_the_content_type_and_the_encoding() =>
+        TestCluster.Run(ShapeOf(ordersAll: false), async cluster =>
+        {
+            await cluster[0].PutAsync("a", new Value("x"u8.ToArray(), "text/plain") { ContentEncoding = "gzip" });
+            Assert.Equal("1", await cluster.CallAsync(cluster.OwnersOf("a")[1], "copy a b"));
+            var copy = Assert.Single(Assert.IsType<ReadOutcome.Found>(await cluster[0].GetAsync("b")).Values);
+            Assert.Equal(("text/plain", "gzip"), (copy.ContentType, copy.ContentEncoding));
+        });
+
+    [Fact]
     public void A_request_with_too_many_keys_for_one_job_runs_in_parts() => TestCluster.Run(ShapeOf(ordersAll: true), async cluster =>
         {
             var keys = Enumerable.Range(0, KeyParts.KeysMax + 1).Select(static index => $"{{t}}{index}").Append("other").ToList();

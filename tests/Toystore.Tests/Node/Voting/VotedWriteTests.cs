@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -147,7 +148,20 @@ public sealed class VotedWriteTests
                 Assert.Equal("1", await cluster.CallAsync(1, $"sadd {key} new"));
                 await cluster.PassAsync(10);
                 var changes = disk.Skip(before).SelectMany(static write => write.Batch.Changes.ToArray());
-                Assert.Equal(2, changes.Count(static change => change.Key.Area == Toystore.Storage.StoreArea.Data));
+                Assert.Equal(2, changes.Count(static change => change.Key.Area == StoreArea.Data));
+            }
+        );
+
+    [Fact]
+    public void A_write_that_disks_have_no_room_for_leaves_nothing_and_fails_no_removal() =>
+        Run(
+            async (cluster, key) =>
+            {
+                await cluster.CallAsync(4, $"sadd {key} a b");
+                await cluster.PassAsync(1000);
+                cluster.Nodes.ForEach(static node => node.Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full);
+                Assert.Equal(["OOM", "1"], [await cluster.CallAsync(4, $"sadd {key} c d"), await cluster.CallAsync(4, $"srem {key} a")]);
+                Assert.Equal(["[b]", "1"], [await cluster.CallAsync(4, $"smembers {key}"), await cluster.CallAsync(4, $"del {key}")]);
             }
         );
 

@@ -1,0 +1,37 @@
+using Toystore.Commands;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+
+namespace Toystore.Node.Routing;
+
+/// <content>
+/// The fallback for a slot with one owner down and another's disk full. Its leader has a ballot, but no majority can store a write that
+/// needs room. A write that merges then runs without a vote, so that a stand-in can take the share of the owner that is down.
+/// </content>
+internal sealed partial class CommandRouter
+{
+    private static bool MayUseStandIn(Job job, Reply reply) =>
+        reply is Reply.Error { Cause: ErrorCause.DiskFull or ErrorCause.ReadOnly }
+        && job is { IsOrdered: true, IsWrite: true, IsAtomic: false };
+
+    private async ValueTask<Reply> RunWithStandInAsync(Job job, Reply refusal)
+    {
+        var cluster = parts.Cluster.Now;
+        if (cluster.RefusesWithoutMajority || !job.Keys.ToArray().Any(key => HasStandIn(Slot.Of(key))))
+        {
+            return refusal;
+        }
+
+        if (job.OnlySlot is null && KeyParts.CanSplit(job))
+        {
+            return await RunInStepsAsync(job);
+        }
+
+        parts.Counters.CountFallback();
+        return await RouteAsync(job with { Client = null, Order = JobOrder.None });
+
+        bool HasStandIn(Slot slot) =>
+            cluster.Ring.Owners(slot).Length < cluster.Topology.Members.Length
+            && !cluster.Ring.Owners(slot).ToArray().All(parts.Leaders.CanReach);
+    }
+}
