@@ -52,6 +52,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>Its environment from the next start on, as NAME=VALUE.</summary>
     public string[] Variables { get; set; } = [];
 
+    /// <summary>Further words for <c>serve</c>, from the next start on.</summary>
+    public string[] Flags { get; set; } = [];
+
     /// <summary>The process that runs, or ran last.</summary>
     public RunningProcess Process => _runs[^1];
 
@@ -63,7 +66,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
         _runs.Add(
             RunningProcess.Toystore(
                 Variables is [] ? place.Before : [.. place.Before, "env", .. Variables],
-                ServeWords("--data", DataDirectory),
+                ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program
             )
