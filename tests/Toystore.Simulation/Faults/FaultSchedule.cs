@@ -44,7 +44,17 @@ internal static class FaultSchedule
             var other = kind is FaultKind.Partition or FaultKind.KillSome or FaultKind.Bridge
                 ? chance.Next(1, Math.Max(2, (1 << machines) - 1))
                 : (node + 1 + chance.Next(Math.Max(1, machines - 1))) % machines;
-            faults.Add(new Fault(faults.Count + 1, at, chance.Exponential(shape.FaultLasts), kind, node, other, chance.NextDouble()));
+            faults.Add(
+                new Fault(
+                    faults.Count + 1,
+                    AmidRequests(at, shape),
+                    chance.Exponential(shape.FaultLasts),
+                    kind,
+                    node,
+                    other,
+                    chance.NextDouble()
+                )
+            );
         }
 
         if (shape.FaultReach != FaultReach.Anywhere)
@@ -68,6 +78,19 @@ internal static class FaultSchedule
                 ),
             ]
             : faults;
+    }
+
+    // Clients that send on a beat are idle most of the time, so a fault moves to the first few round trips after its beat.
+    private static TimeSpan AmidRequests(TimeSpan at, Shape shape)
+    {
+        if (shape.Order is not { Beat: var beat })
+        {
+            return at;
+        }
+
+        var afterBeat = TimeSpan.FromTicks(at.Ticks % beat.Ticks);
+        var busyShare = Math.Min(1, 10 * (shape.WireDelay + shape.SyncDelay) / beat);
+        return at - afterBeat + (afterBeat * busyShare);
     }
 
     // A link fails in either direction, or in both.

@@ -40,6 +40,10 @@ internal sealed class Episode(RequestMix mix, string name, Random random)
         return pipeline;
     }
 
+    /// <summary>Draws and records a basic command, such as <c>GET</c> or <c>SET</c>. Pipelines leave room for one such write.</summary>
+    public Call BeginBasic(string connection, TimeSpan now) =>
+        Begin(connection, _generator.NextBasic(mayWrite: OpenWrites.Count() <= OpenWritesMax), now);
+
     /// <summary>Records a call that is sent now.</summary>
     public Call Begin(string connection, Request request, TimeSpan now)
     {

@@ -92,6 +92,16 @@ internal sealed class OrderSearch
 
     private void Extend(Order order)
     {
+        // A read that fits now may as well come next: it changes nothing, and only frees later calls.
+        var longer = Extensions(order).ToList();
+        var read = longer.Find(next =>
+            next.Last is { Request: { Writes: false, Watched: null } } && ReferenceEquals(next.Keys, order.Keys)
+        );
+        (read is null ? longer : [read]).ForEach(Visit);
+    }
+
+    private IEnumerable<Order> Extensions(Order order)
+    {
         var latest = NextAnswerAfter(order);
         foreach (var next in Candidates(order))
         {
@@ -100,7 +110,7 @@ internal sealed class OrderSearch
             {
                 if (call.Outcome == CallOutcome.Unknown || answer.Text == call.Answer.Text)
                 {
-                    Visit(new Order(order.Placed | Bit(next), keys, call, order));
+                    yield return new Order(order.Placed | Bit(next), keys, call, order);
                 }
             }
         }

@@ -70,6 +70,10 @@ internal sealed class RequestGenerator
         };
     }
 
+    /// <summary>Returns a single command that reads a key, or writes it without a condition.</summary>
+    public Request NextBasic(bool mayWrite) =>
+        new(RequestForm.Command, [Fill(mayWrite ? Pick(_selection[..2]) : _selection[1], Pick(_keys))]);
+
     /// <summary>Returns requests that show the contents of all keys, whatever their types, and then whether they have an expiry.</summary>
     public IEnumerable<Request> Audit()
     {

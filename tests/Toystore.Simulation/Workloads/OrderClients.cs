@@ -17,6 +17,7 @@ namespace Toystore.Simulation.Workloads;
 internal sealed class OrderClients(World world, OrderPlan plan)
 {
     private const int AuditTries = 30;
+    private const int VisitorsMax = 6;
 
     private readonly List<Episode> _episodes = [];
     private readonly List<Episode> _unchecked = [];
@@ -33,7 +34,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         var clients = Enumerable
             .Range(0, plan.Clients)
             .Select(client => RunAsync($"o{client}", world.For($"order client {client}"), IsOver));
-        return Task.WhenAll(clients.Append(raising));
+        return Task.WhenAll(clients.Append(raising).Append(VisitAsync(IsOver)));
 
         bool IsOver() => world.Loop.Now >= until && raising.IsCompleted;
     }
@@ -95,9 +96,10 @@ internal sealed class OrderClients(World world, OrderPlan plan)
 
     private async Task RunAsync(string name, Chance chance, Func<bool> isOver)
     {
+        var began = world.Loop.Now;
         while (!isOver())
         {
-            var untilBeat = TimeSpan.FromTicks(plan.Beat.Ticks - (world.Loop.Now % plan.Beat.Ticks));
+            var untilBeat = TimeSpan.FromTicks(plan.Beat.Ticks - ((world.Loop.Now - began) % plan.Beat.Ticks));
             await world.Loop.PassAsync(untilBeat + chance.Exponential(2 * (world.Shape.WireDelay + world.Shape.SyncDelay)));
             var node = chance.Next(world.Nodes.Count);
             for (var left = chance.Next(1, 3); left > 0 && world.IsUp(node); left--)
@@ -105,6 +107,28 @@ internal sealed class OrderClients(World world, OrderPlan plan)
                 await SendAsync(node, CurrentEpisode().BeginPipeline(name, Now));
             }
         }
+    }
+
+    // After a fault, all clients soon wait for the same leader. Visitors still arrive, and must not get past its unfinished round.
+    private async Task VisitAsync(Func<bool> isOver)
+    {
+        var chance = world.For("order visitors");
+        List<Task> visits = [];
+        while (!isOver())
+        {
+            await world.Loop.PassAsync(chance.Exponential(plan.Beat));
+            var node = chance.Next(world.Nodes.Count);
+            if (
+                world.IsUp(node)
+                && visits.Count(static visit => !visit.IsCompleted) < VisitorsMax
+                && CurrentEpisode() is { Mix.IsAtomicOnly: false } episode
+            )
+            {
+                visits.Add(SendAsync(node, [episode.BeginBasic($"v{visits.Count}", Now)]));
+            }
+        }
+
+        await Task.WhenAll(visits);
     }
 
     private Episode CurrentEpisode()
