@@ -39,7 +39,8 @@ internal sealed class KeyOpener(
         Slot slot,
         DigestRead read,
         DateTimeOffset now,
-        Deadline deadline
+        Deadline deadline,
+        TimeSpan? loadWait = null
     )
     {
         var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
@@ -84,7 +85,8 @@ internal sealed class KeyOpener(
         }
 
         var wasLoaded = cached.IsLoaded;
-        if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, deadline))
+        var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
+        if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
         {
             return null;
         }
@@ -250,10 +252,10 @@ internal sealed class KeyOpener(
         CollectionHead head,
         ulong record,
         bool hasQuorum,
-        Deadline deadline
+        TimeSpan wait
     )
     {
-        if (!cached.Loading.IsCompleted && !await EndsUnlessLargeAsync(cached, deadline))
+        if (!cached.Loading.IsCompleted && !await EndsUnlessLargeAsync(cached, wait))
         {
             return false;
         }
@@ -267,7 +269,7 @@ internal sealed class KeyOpener(
             // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
             var catchesUp = cached.IsLoaded;
             cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum);
-            if (!await (catchesUp ? EndsWithinAsync(cached, deadline.Remaining(parts.Time) / 3) : EndsUnlessLargeAsync(cached, deadline)))
+            if (!await (catchesUp ? EndsWithinAsync(cached, wait) : EndsUnlessLargeAsync(cached, wait)))
             {
                 return false;
             }
@@ -282,9 +284,9 @@ internal sealed class KeyOpener(
         return true;
     }
 
-    private async ValueTask<bool> EndsUnlessLargeAsync(CachedCollection cached, Deadline deadline)
+    private async ValueTask<bool> EndsUnlessLargeAsync(CachedCollection cached, TimeSpan wait)
     {
-        var until = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        var until = Deadline.After(wait, parts.Time);
         while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(parts.Time))
         {
             await EndsWithinAsync(cached, UntilLarge);

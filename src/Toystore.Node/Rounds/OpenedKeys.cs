@@ -32,6 +32,7 @@ internal sealed class OpenedKeys(
     private long _openedBytes;
     private bool _mayWrite;
     private TimeSpan _ballotWait;
+    private TimeSpan? _loadWait; // null to wait for a collection as long as the deadline allows
 
     /// <summary>The keyspace on which the jobs run.</summary>
     public Keyspace Keys => keys;
@@ -58,6 +59,7 @@ internal sealed class OpenedKeys(
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
     {
         authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy);
+        _loadWait = requests[0].IsShared ? WorkQueues.SharedWaitMax : null;
         _mayWrite = requests.Exists(static request => request.IsWrite);
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {
@@ -215,7 +217,7 @@ internal sealed class OpenedKeys(
         for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
         {
             var (key, read) = begun[index];
-            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read, keys.Now, deadline);
+            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read, keys.Now, deadline, _loadWait);
             if (opening.IsCompletedSuccessfully)
             {
                 Add(key, opening.Result);

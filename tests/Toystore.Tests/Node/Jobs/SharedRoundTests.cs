@@ -90,7 +90,7 @@ public sealed class SharedRoundTests
                 cluster.Nodes[0].Store.Naming = () => disk.Task;
                 var (began, loading) = (cluster.Time.GetTimestamp(), cluster.AskAsync(0, $"scard {keys[0]}"));
                 Assert.Equal("1", await cluster.AskAsync(0, $"incr {keys[1]}"));
-                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 10);
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 150); // their shared batch waits briefly
                 Assert.False(loading.IsCompleted);
                 disk.SetResult();
                 Assert.Equal("1", await loading);
