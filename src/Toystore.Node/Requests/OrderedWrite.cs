@@ -4,7 +4,6 @@ using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 

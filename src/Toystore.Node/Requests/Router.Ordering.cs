@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;

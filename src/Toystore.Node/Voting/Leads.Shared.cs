@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Voting;
 
