@@ -67,17 +67,23 @@ internal sealed partial class JobQueue
     private static Route RouteOfChain(PendingJob first)
     {
         var route = first.Route;
-        if (first.Chain != PendingJob.AcrossSlots || !route.SuitsHub)
+        if (first.Chain != PendingJob.AcrossSlots || !route.JoinsOtherSlots)
         {
             return route;
         }
 
         var job = first.Next;
-        for (var count = 1; count < OutgoingBatch.JobsAtMost && route != Route.ToHub && job is { Route.SuitsHub: true }; count++)
+        for (var count = 1; count < OutgoingBatch.JobsAtMost && route != Route.ToHub && job is { Route.JoinsOtherSlots: true }; count++)
         {
             if (job.Home != first.Home || first.Job.Keys.IsEmpty)
             {
-                route = route.CommonWith(job.Route);
+                var common = route.CommonWith(job.Route);
+                if (common.Kind == RouteKind.Hub && (first.Route.IsFragile || job.Route.IsFragile))
+                {
+                    break;
+                }
+
+                route = common;
             }
 
             job = job.Next;

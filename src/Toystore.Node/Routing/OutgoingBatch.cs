@@ -63,7 +63,14 @@ internal sealed class OutgoingBatch(Route route, int places)
         if (Jobs.Count > 0)
         {
             var isFull = Jobs.Count >= JobsMax || Bytes + job.Bytes >= BytesMax || (bringsSlots && !TakesSlots);
-            if (isFull || IsPoll || IsLarge || job.IsLarge || job.HasHubLines != Jobs[0].HasHubLines || RouteWith(job) is not { } common)
+            if (
+                isFull
+                || IsPoll
+                || IsLarge
+                || job.IsLarge
+                || job.HasHubLines != Jobs[0].HasHubLines
+                || RouteWith(job, bringsSlots) is not { } common
+            )
             {
                 return false;
             }
@@ -87,11 +94,11 @@ internal sealed class OutgoingBatch(Route route, int places)
         };
 
     // Returns null if no route suits both the batch and the job.
-    private Route? RouteWith(PendingJob job)
+    private Route? RouteWith(PendingJob job, bool bringsSlots)
     {
         if (_route.Kind == RouteKind.Hub)
         {
-            return job.Route.SuitsHub ? _route : null;
+            return job.Route.JoinsOtherSlots && !(job.Route.IsFragile && bringsSlots) ? _route : null;
         }
 
         if (job.Route == _route || job.Route.Shared == _route)
@@ -100,7 +107,7 @@ internal sealed class OutgoingBatch(Route route, int places)
         }
 
         // Both would end at the hub anyway.
-        if (_route.IsBorrowed && (job.Route.IsBorrowed || job.Home is null))
+        if (_route is { IsBorrowed: true, IsFragile: false } && (job.Route.IsBorrowed || job.Home is null))
         {
             return Route.ToHub;
         }

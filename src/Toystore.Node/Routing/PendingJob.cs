@@ -88,7 +88,7 @@ internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<
     public void ExcuseUntil(long timestamp) => WaitsSince = Math.Max(WaitsSince, timestamp);
 
     /// <summary>Keeps the job out of batches with other slots from now on, unless it needs the hub.</summary>
-    public void GoAlone() => Route = Home is not null && Route.SuitsHub ? new Route(RouteKind.OneSlot, Route.Lane) : Route;
+    public void GoAlone() => Route = Home is not null && Route.JoinsOtherSlots ? new Route(RouteKind.OneSlot, Route.Lane) : Route;
 }
 
 /// <summary>The stages of a <see cref="PendingJob"/>.</summary>

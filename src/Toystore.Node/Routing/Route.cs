@@ -43,8 +43,14 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
     /// <summary>True for the route of chains that need the hub only for their order. They stay apart from jobs that may run long.</summary>
     public bool IsOnlyForOrder { get; init; }
 
-    /// <summary>True if a job may be part of a batch for the hub.</summary>
-    public bool SuitsHub => Kind is not (RouteKind.Poll or RouteKind.OneSlot);
+    /// <summary>
+    /// True if one crash would cost the slot its majority, but not all other slots. An interrupted proposal blocks all its slots, so the
+    /// slot is never tied to those of other owners just for a client's order.
+    /// </summary>
+    public bool IsFragile { get; init; }
+
+    /// <summary>True if a job may be in a batch with other slots.</summary>
+    public bool JoinsOtherSlots => Kind is not (RouteKind.Poll or RouteKind.OneSlot);
 
     /// <summary>The route of a job that has to share a batch with other slots.</summary>
     public Route Shared =>
@@ -71,9 +77,11 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
         }
 
         var owners = cluster.Ring.Owners(slot).Length;
-        return isKeyless || cluster.Ring.AllOwners(slot).Length != owners
-            ? new Route(RouteKind.OneSlotOrHub, lane)
-            : new Route(owners == 1 ? RouteKind.SoleOwner : RouteKind.SameOwners, lane, leader, leaders.HubOf(slot) != default);
+        var route =
+            isKeyless || cluster.Ring.AllOwners(slot).Length != owners
+                ? new Route(RouteKind.OneSlotOrHub, lane)
+                : new Route(owners == 1 ? RouteKind.SoleOwner : RouteKind.SameOwners, lane, leader, leaders.HubOf(slot) != default);
+        return route with { IsFragile = owners <= 2 && owners < cluster.Topology.Members.Length && !isKeyless };
     }
 
     /// <summary>Returns the route on which jobs of this route and of another slot's can go together.</summary>

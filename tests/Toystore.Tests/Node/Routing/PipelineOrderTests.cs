@@ -113,6 +113,18 @@ public sealed class PipelineOrderTests
             Assert.Equal("1", await cluster.AskAsync(4, $"get {a}"));
         });
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_pipeline_ties_no_slots_together_of_which_one_crash_could_block_some(int n) =>
+        TestCluster.Run(Five with { N = n, R = 1, W = n }, async cluster =>
+        {
+            var keys = Enumerable.Range(0, 30).ToList();
+            var replies = await SendAsync(cluster, 1, [.. keys.Select(static key => $"incrby {key} {key}")]);
+            Assert.Equal(string.Join(' ', keys), replies);
+            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ToLeader { Role: LeaderRole.Borrower });
+        });
+
     private static async Task<string> SendAsync(TestCluster cluster, int node, params string[] requests)
     {
         var commands = cluster.Nodes[node].Engine.Commands;
