@@ -31,7 +31,7 @@ internal static class KubernetesFiles
             new=$(kubectl "$@" get pod "$pod" --ignore-not-found --output "$state")
             if [ "${new% *}" != "${old% *}" ] && [ "${new#* }" = True ]; then break; fi
           done
-          sleep 10 # the others deliver the writes that it has missed
+          sleep 20 # the others deliver the writes that it has missed, and confirm its slots
         done
         """;
 

@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -47,7 +48,7 @@ internal sealed class RoundHolds(ulong name, Slot first)
                 return true;
             }
 
-            areAllPlain &= Job.CommandOf(job.Commands[0]).IsPlain(job.Commands[0]);
+            areAllPlain &= Job.CommandOf(job.Commands[0]) is { RunAnywhereAsync: not null } or { Name: NodeCommands.Look };
             haveOneKey &= key == request.Jobs[0].Keys[0];
         }
 
