@@ -23,13 +23,14 @@ internal sealed partial class JobRouter
     private readonly CoordinationParts _parts;
     private readonly Leader _leader;
     private readonly JobQueue _queue;
+    private readonly SynchronizationContext? _home = SynchronizationContext.Current;
 
     public JobRouter(CoordinationParts parts, Leader leader)
     {
         _parts = parts;
         _leader = leader;
         var patience = 2 * parts.Limits.Timeout; // a job is a read and then a write
-        _queue = new JobQueue(patience, parts.Time, route => _ = SendAllAsync(route));
+        _queue = new JobQueue(patience, parts.Time, BeginSending);
     }
 
     /// <summary>Runs a job after the earlier ones of its client's chain. Without a slot, the hub runs it.</summary>
@@ -91,6 +92,15 @@ internal sealed partial class JobRouter
     {
         var reply = await RunAsync(slot, job);
         return followUp.Follows(job, reply) ? await followUp.RunAsync(job, reply) : reply;
+    }
+
+    // All callers share a route, so its loop must not run in the context of the first one, which may be blocked.
+    private void BeginSending(Route route)
+    {
+        var caller = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(caller is null or SocketLoop ? caller : _home);
+        _ = SendAllAsync(route);
+        SynchronizationContext.SetSynchronizationContext(caller);
     }
 
     private async Unawaited SendAllAsync(Route route)

@@ -73,10 +73,7 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
             ),
             VoteVerdict.ReadOnly => new(NotDoneReason.ReadOnly, "The disks of the key's owners refuse writes; nothing was written."),
             VoteVerdict.Unreachable or VoteVerdict.Unsure => Refusals.TooFewVoters,
-            VoteVerdict.Refilling => new(
-                NotDoneReason.Unavailable,
-                "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."
-            ),
+            VoteVerdict.Refilling => Refusals.Refilling,
             _ => Refusals.NoLeader,
         };
 
