@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Jobs;
 
@@ -45,6 +46,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>True if the job runs under a ballot whatever its command is, unless it is sent as a fallback.</summary>
     public bool IsOrdered => Order != JobOrder.None;
+
+    /// <summary>True for a call for elements over HTTP or <see cref="IToystore"/>, which ignores <c>without-majority</c>.</summary>
+    public bool IsElementCall { get; init; }
 
     /// <summary>For a blocking pop, the test whether its client has left. It is then not sent, and replies with a null.</summary>
     public Func<bool>? IsAbandoned { get; init; }
@@ -131,6 +135,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>Returns the command that a request of a job asks for.</summary>
     public static StoreCommand CommandOf(Words request) => request.Command!;
+
+    /// <summary>True if the job may run without a majority. Only its sender can tell.</summary>
+    public bool MayFallBack(ClusterSnapshot cluster) => !IsAtomic && (!IsOrdered || IsElementCall || !cluster.RefusesWithoutMajority);
 
     /// <summary>Returns the keys that the job names outside a slot; null if there are none.</summary>
     public List<Key>? KeysOutside(Slot slot)

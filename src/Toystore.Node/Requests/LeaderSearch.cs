@@ -40,8 +40,7 @@ internal struct LeaderSearch
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
     public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
     {
-        (_parts, _cluster, _slot, _deadline) = (parts, cluster, slot, deadline);
-        _kind = kind == OperationKind.Merging && cluster.RefusesWithoutMajority ? OperationKind.Atomic : kind;
+        (_parts, _cluster, _slot, _kind, _deadline) = (parts, cluster, slot, kind, deadline);
         _stateOf = parts.Leaders.States;
         var hub = slot is { } only ? parts.Leaders.HubOf(only) : default;
         Choice =

@@ -76,7 +76,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Returns the authority of work that is about to read its keys.</summary>
     public static Authority For(RoundWork work, LeaderParts parts, ClusterSnapshot cluster)
     {
-        if (work.IsAtHub)
+        if (work.IsAtHub && work is not { IsFallback: true, Claim.Refusal: not null })
         {
             // Jobs enter each slot when they first use it, so that their proposal has no other slots.
             return new Borrowed(parts, cluster, work, work is RecordWork ? work.Claim : default);

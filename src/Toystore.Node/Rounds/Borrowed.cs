@@ -65,6 +65,13 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
         }
 
         var failed = ClaimOf(slot);
+
+        // The owners would only send the job back, while it holds up the fallbacks behind it.
+        if (Cluster.HasOneOrder && job.IsAtomic && failed.Refusal == Refusals.Interrupted)
+        {
+            return new Admission.Refused(Refusals.Interrupted);
+        }
+
         var needsNoHub =
             (job.OnlySlot == slot || job.Purpose != SlotPurpose.None) && (request.Role != LeaderRole.Borrower || !job.IsAtomic);
         return failed.Redirect is { } leader ? new Admission.Redirected(leader)

@@ -37,6 +37,9 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <inheritdoc/>
     public override bool IsShared => _requests is [{ IsShared: true }, ..];
 
+    /// <inheritdoc/>
+    public override bool IsFallback => _requests is [var first, ..] && Fallbacks.IsFallback(first);
+
     /// <summary>The batches. The lock of the queues guards them until the work starts.</summary>
     public IReadOnlyList<JobRequest> Requests => _requests;
 
@@ -45,7 +48,10 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
     {
-        if (_requests.Count == RequestsMax || (_requests.Count > 0 && request.IsShared != IsShared))
+        if (
+            _requests.Count == RequestsMax
+            || (_requests.Count > 0 && (request.IsShared != IsShared || Fallbacks.IsFallback(request) != IsFallback))
+        )
         {
             return false;
         }

@@ -11,6 +11,9 @@ namespace Toystore.Node.Rounds;
 /// </summary>
 internal static class Fallbacks
 {
+    /// <summary>True if a batch is the fallback of ordered jobs.</summary>
+    public static bool IsFallback(JobRequest request) => request.Batch is { IsToFallback: true, Jobs: [{ IsOrdered: true }, ..] };
+
     /// <summary>True if a job may run only under a ballot, on keys that a strict quorum has read.</summary>
     public static bool MustBeVoted(JobRequest request, Job job) => job.IsOrdered && !request.Batch.IsToFallback;
 

@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Voting;
 using Toystore.Tasks;
 
@@ -27,6 +28,13 @@ internal sealed partial class Round
             if (work is { IsAtHub: true, MayGoToOwners: true })
             {
                 ReturnStaleLoans(work);
+            }
+
+            // Each attempt to recover a transaction borrows all its slots again, so a fallback cannot wait for its slot to be returned.
+            if (work is { IsAtHub: true, IsFallback: true } && parts.Leads.ReadyAtHub(_cluster, work.Slot) is null)
+            {
+                work.Claim = parts.Leads.TooFew(_cluster, work.Slot) ?? Refusals.Interrupted;
+                return false;
             }
 
             work.Claim = parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);

@@ -55,6 +55,9 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>True if it has requests, and none of them has asked this node to borrow slots.</summary>
     public virtual bool MayGoToOwners => false;
 
+    /// <summary>True if its jobs were sent as fallbacks, at level 7.</summary>
+    public virtual bool IsFallback => false;
+
     /// <summary>Returns what it needs before it reads, at an owner in a cluster with ballots. Ask once for each round.</summary>
     public virtual LeadNeed TakeNeed() => LeadNeed.None;
 

@@ -92,6 +92,9 @@ internal sealed class CollectionStore(
     private Task<Reply> RunAsync(Operation operation, Words request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return commands.RunAsync(new Job([request.Kept()]), marksStale: true, operation.Name).AsTask().WaitAsync(cancellationToken);
+        return commands
+            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name)
+            .AsTask()
+            .WaitAsync(cancellationToken);
     }
 }

@@ -11,13 +11,17 @@ namespace Toystore.Node.Routing;
 internal sealed partial class CommandRouter
 {
     private static bool MayUseStandIn(Job job, Reply reply) =>
-        reply is Reply.Error { Cause: ErrorCause.DiskFull or ErrorCause.ReadOnly }
-        && job is { IsOrdered: true, IsWrite: true, IsAtomic: false };
+        IsRefusalOfDisk(reply) && job is { IsOrdered: true, IsWrite: true, IsAtomic: false };
+
+    // The hub gets no new ballots while disks refuse promises. Each step of a read can fall back by itself.
+    private static bool IsReadStoppedByDisks(Job job, Reply reply) => IsRefusalOfDisk(reply) && !job.IsWrite && MayLeaveHub(job);
+
+    private static bool IsRefusalOfDisk(Reply reply) => reply is Reply.Error { Cause: ErrorCause.DiskFull or ErrorCause.ReadOnly };
 
     private async ValueTask<Reply> RunWithStandInAsync(Job job, Reply refusal)
     {
         var cluster = parts.Cluster.Now;
-        if (cluster.RefusesWithoutMajority || !job.Keys.ToArray().Any(key => HasStandIn(Slot.Of(key))))
+        if (!job.MayFallBack(cluster) || !job.Keys.ToArray().Any(key => HasStandIn(Slot.Of(key))))
         {
             return refusal;
         }

@@ -21,6 +21,7 @@ internal sealed partial class CommandRouter : IFollowUp
     bool IFollowUp.Follows(Job job, Reply reply) =>
         reply is Reply.Needs
         || MayUseStandIn(job, reply)
+        || IsReadStoppedByDisks(job, reply)
         || (Errors.IsUnavailable(reply) && MayLeaveHub(job))
         || (JobRunner.IsTooLarge(reply) && !job.IsTransaction && (MayLeaveHub(job) || KeyParts.CanSplit(job)));
 
@@ -37,7 +38,9 @@ internal sealed partial class CommandRouter : IFollowUp
             return await RunWithStandInAsync(job, reply);
         }
 
-        return JobRunner.IsTooLarge(reply) || await FallsBackAsync(job, reply) ? await RunInStepsAsync(job) : reply;
+        return JobRunner.IsTooLarge(reply) || IsReadStoppedByDisks(job, reply) || await FallsBackAsync(job, reply)
+            ? await RunInStepsAsync(job)
+            : reply;
     }
 
     // True for a job that may need the hub, but could also run in steps.

@@ -68,10 +68,10 @@ internal sealed partial class JobRouter
         return choice.Node is { } leader && _parts.Leaders.StateOf(leader) == CandidateState.Silent;
     }
 
-    private static OperationKind KindOf(Job job) => job.IsAtomic ? OperationKind.Atomic : OperationKind.Merging;
+    private OperationKind KindOf(Job job) => job.MayFallBack(_parts.Cluster.Now) ? OperationKind.Merging : OperationKind.Atomic;
 
     // Returns the first jobs, as far as they are of one kind.
-    private static Job[] FirstOfOneKind(Job[] jobs) => [.. jobs.TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
+    private Job[] FirstOfOneKind(Job[] jobs) => [jobs[0], .. jobs.Skip(1).TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
 
     // True unless the first job that the leader has got to was refused.
     private static bool ShowSuccess(IReadOnlyList<Reply> replies)

@@ -25,7 +25,10 @@ internal sealed partial class Leads
     /// </summary>
     public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
     {
-        if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || ReadyFor(cluster, slot) is null) && !_borrowing.ContainsKey(slot))
+        // The owners would only send an interrupted transaction back.
+        var isInterrupted = cluster.HasOneOrder && Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.Length: > 0 };
+        var needsLoan = ReadyFor(cluster, slot) is null && !isInterrupted;
+        if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan) && !_borrowing.ContainsKey(slot))
         {
             Return(slot);
         }

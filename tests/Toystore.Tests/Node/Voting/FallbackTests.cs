@@ -197,6 +197,58 @@ public sealed class FallbackTests
         );
 
     [Fact]
+    public void Fallbacks_at_the_hub_do_not_wait_for_its_attempts_to_recover_their_slots() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                var blocked = Enumerable
+                    .Range(0, 6)
+                    .Select(index => cluster.KeyWhere(static owners => owners is [0, 4, _], $"b{index}-"))
+                    .ToList();
+                var request = $"mset {key} 0 {string.Join(' ', blocked.Select(static each => $"{each} 0"))}";
+                await cluster.CallAsync(0, request);
+                cluster.Lose(0, VoteKind.Store, 1, 2, 3, 4);
+                var interrupted = cluster.CallAsync(0, request);
+                await cluster.PassAsync(50);
+                cluster.Heal();
+                cluster.Part(0, 4);
+                await interrupted;
+                cluster.Link(4, 0).Delay = static () => TimeSpan.FromMilliseconds(5);
+
+                var began = cluster.Time.GetTimestamp();
+                var adding = Task.WhenAll(blocked.Skip(1).Select(each => cluster.CallAsync(4, $"sadd {{{each}}}s a")));
+                while (!adding.IsCompleted && cluster.Time.GetElapsedTime(began).TotalMilliseconds < 500)
+                {
+                    Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(0, $"incr {blocked[0]}"));
+                    await cluster.PassAsync(1);
+                }
+
+                Assert.True(adding.IsCompleted);
+                Assert.All(await adding, static reply => Assert.Equal("1", reply));
+            }
+        );
+
+    [Fact]
+    public void Reads_go_on_while_no_disk_takes_a_promise() =>
+        Run(
+            async (cluster, key, other) =>
+            {
+                await cluster.CallAsync(4, $"sadd {key} a");
+                await cluster.PassAsync(1000);
+                foreach (var node in cluster.Nodes)
+                {
+                    node.Store.Rule = static _ => StoreWrite.ReadOnly;
+                    node.Store.Writable = StoreWrite.ReadOnly;
+                }
+
+                Assert.Equal(
+                    ["[a]", "0"],
+                    [await cluster.CallAsync(4, $"sunion {key} {other}"), await cluster.CallAsync(4, $"scard {other}")]
+                );
+            }
+        );
+
+    [Fact]
     public void A_fallback_whose_reply_is_lost_is_not_run_again() =>
         Run(
             async (cluster, key, _) =>
@@ -216,7 +268,7 @@ public sealed class FallbackTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public void A_cluster_that_refuses_has_no_fallbacks_and_no_stale_reads(int neighbour) =>
+    public void A_cluster_that_refuses_gives_Redis_clients_no_fallbacks_and_no_stale_reads(int neighbour) =>
         RunWith(WithoutMajority.Refuse, async (cluster, key, other) =>
         {
             await cluster.CallAsync(0, $"sadd {key} a");
@@ -226,8 +278,8 @@ public sealed class FallbackTests
             Assert.All(await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)), static reply =>
                 Assert.Equal("CLUSTERDOWN", reply)
             );
-            Assert.IsType<ElementWriteOutcome.NotDone>(await cluster[0].RemoveElementsAsync(key, ["a"u8.ToArray()]));
             Assert.Equal(("nil", 0L), (await cluster.CallAsync(0, $"get {other}"), FallbacksOf(cluster)));
+            Assert.IsType<ElementWriteOutcome.Done>(await cluster[0].RemoveElementsAsync(key, ["a"u8.ToArray()]));
         });
 
     private static long FallbacksOf(TestCluster cluster) => cluster.Nodes.Sum(static node => node.Engine.Counters.Fallbacks);
