@@ -176,9 +176,9 @@ public sealed partial class CommandLimitTests
         var runner = new CountingRunner(_keys);
         AssertError(
             TooLarge,
-            await ReadCommands.InTurnAsync(runner, WordsOf("xread streams <stream>*100 <0>*100"), new ReplyLimit(1 << 20))
+            await ReadCommands.InTurnAsync(runner, WordsOf("xread streams <stream absent>*50 <0>*100"), new ReplyLimit(1 << 20))
         );
-        Assert.Equal(3, runner.Requests); // each reply takes 490 KB
+        Assert.Equal(5, runner.Requests); // every other reply takes 490 KB
     }
 
     [Fact]
