@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using Toystore.Client;
 using Toystore.Core.Placement;
 using Toystore.EndToEnd.Processes;
 using Toystore.Simulation.Linearizability;
@@ -111,7 +112,7 @@ internal sealed class OrderLoad : IDisposable
 
     private static IEnumerable<Call> DoneIn(Episode episode) => episode.Calls.Where(static call => call.Outcome == CallOutcome.Done);
 
-    private static async Task<Answer> WriteAsync(IToystore store, Request request)
+    private static async Task<Answer> WriteAsync(ToystoreHttpClient store, Request request)
     {
         var options = new WriteOptions
         {

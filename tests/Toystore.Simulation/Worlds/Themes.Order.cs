@@ -10,8 +10,8 @@ namespace Toystore.Simulation.Worlds;
 internal static partial class Themes
 {
     /// <summary>
-    /// Returns the shape that a seed drew, with <see cref="OrderClients"/>. The last digit of the seed chooses the faults, and N is 1, 3 and
-    /// 5 in turn where they allow it. Clocks either differ, or keys expire during the run.
+    /// Returns the shape that a seed drew, with <see cref="OrderClients"/>. The last digit of the seed chooses the faults, and N is
+    /// 1, 3 and 5 in turn where they allow it. Clocks either differ, or keys expire during the run.
     /// </summary>
     public static Shape Order(Shape shape, Chance chance, ulong seed)
     {

@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
-using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Changes;
 
