@@ -260,12 +260,10 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             (value, kind) = (counter, ValueKind.Counter);
         }
 
-        if (value is not null || !key.Record.Siblings.IsEmpty || key.IsUnread)
-        {
-            var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
-            var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind };
-            (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
-        }
+        // A key that the round has both created and removed needs a tombstone too, or WATCH would find its old version.
+        var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
+        var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind };
+        (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
     }
 }
 

@@ -13,6 +13,19 @@ public sealed class TransactionTests : SingleNodeTests
         Assert.Equal("[:1 +PONG]; 1", await AskAsync(client, "EXEC; GET n"));
     }
 
+    [Theory]
+    [InlineData("SET new 1; DEL new", "[+OK :1]")]
+    [InlineData("RPUSH new 1; LPOP new", "[:1 1]")]
+    public async Task A_watch_notices_a_key_that_one_round_creates_and_removes(string commands, string replies)
+    {
+        await using var client = Server.Connect();
+        await using var other = Server.Connect();
+        Assert.Equal("+OK", await client.AskAsync("WATCH new"));
+        Assert.Equal($"+OK; +QUEUED; +QUEUED; {replies}", await AskAsync(other, $"MULTI; {commands}; EXEC"));
+        await AskAsync(client, "MULTI; INCR n; EXEC");
+        Assert.Equal("0", await client.AskAsync("GET n"));
+    }
+
     [Fact]
     public async Task A_watched_key_is_read_where_its_version_was()
     {
