@@ -43,6 +43,15 @@ public sealed class OverloadTests
             Assert.Equal(["1"], (await Task.WhenAll(requests.Select(each => cluster.AskAsync(0, each)))).Distinct());
         });
 
+    // Each batch reads the receipt that the one before has written.
+    [Fact]
+    public void No_batch_is_sent_again_because_the_leaders_disk_is_the_last_to_store() => TestCluster.Run(Three, async cluster =>
+        {
+            SlowDown(cluster, millisecondsPerRecord: 2);
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(key => cluster.AskAsync(0, $"incr {{one}}{key}")));
+            Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.RunJobs), 1, 2);
+        });
+
     [Fact]
     public void A_burst_of_conditional_writes_has_no_error() => TestCluster.Run(Three, async cluster =>
         {
