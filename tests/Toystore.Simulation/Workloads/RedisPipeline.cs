@@ -96,8 +96,20 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
     private Task<Reply>? TryAddToBatch(WordList words)
     {
         var batch = _batch ??= new OpenBatch(engine.BatchAfter(null));
-        var findReply = words.Command!.IsWrite ? batch.TryWrite(words, keys.Now) : batch.TryRead(words);
-        return findReply is null ? null : FinishAsync(batch.ReplyAsync(findReply));
+        var key = words.Key(1).ToString();
+        if (!words.Command!.IsWrite && batch.Gets.TryGetValue(key, out var earlier))
+        {
+            return earlier; // as at the endpoint, two GETs of a key never run alone side by side
+        }
+
+        var findReply = words.Command.IsWrite ? batch.TryWrite(words, keys.Now) : batch.TryRead(words);
+        var running = findReply is null ? null : FinishAsync(batch.ReplyAsync(findReply));
+        if (running is not null && !words.Command.IsWrite)
+        {
+            batch.Gets[key] = running;
+        }
+
+        return running;
 
         async Task<Reply> FinishAsync(Task<Reply?> batched) => await batched ?? await keys.DispatchAsync(words);
     }
@@ -116,6 +128,8 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
         private readonly TaskCompletionSource<Task<List<Reply?>>> _ending = new();
         private int _reads;
         private int _writes;
+
+        public Dictionary<string, Task<Reply>> Gets { get; } = [];
 
         public Func<Reply?>? TryRead(WordList words)
         {
