@@ -24,6 +24,12 @@ public sealed class ClusterTrackingTests : IAsyncLifetime
             await RedisServer.UntilAsync("the nodes reach each other", async () => (await client.AskAsync(request)).StartsWith(':'));
         }
 
+        // A node that started late still refills its slots, and each that it finishes makes tracking clients drop their keys.
+        await RedisServer.UntilAsync("all nodes know their slots", async () =>
+            (await _nodes[0].StatusAsync(TestContext.Current.CancellationToken)).Members.All(static member =>
+                member.Node is { SlotsUnknown: 0 }
+            )
+        );
         await _cache.AskAsync("HELLO 3");
     }
 
