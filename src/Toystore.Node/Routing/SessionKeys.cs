@@ -208,7 +208,15 @@ internal sealed partial class SessionKeys(
             return true;
         }
 
-        if (command.IsAtomicAcrossSlots && findCommands(writes: true, out _) is { HasHub: true })
+        // A node that is starting or was just paused refuses writes, but may take them again before this one begins. So the path must not
+        // depend on that, or the command would run in steps.
+        var commands = findCommands(writes: false, out var problem);
+        if (problem is Reply.Error { Cause: ErrorCause.Transient } && command.IsWrite && command.KeyLast != 1)
+        {
+            return true;
+        }
+
+        if (command.IsAtomicAcrossSlots && commands is { HasHub: true })
         {
             return true;
         }
@@ -225,7 +233,7 @@ internal sealed partial class SessionKeys(
         }
 
         var isOfOneKey = command.KeyLast == 1;
-        if ((isOfOneKey && !followsJobs && command.IsPlain(request)) || findCommands(writes: true, out _) is not { } commands)
+        if ((isOfOneKey && !followsJobs && command.IsPlain(request)) || commands is null)
         {
             return false;
         }

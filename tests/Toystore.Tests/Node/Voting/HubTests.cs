@@ -175,6 +175,26 @@ public sealed class HubTests
             }
         );
 
+    [Theory]
+    [InlineData(false)] // it was just paused
+    [InlineData(true)]
+    public void A_node_that_refuses_writes_for_a_moment_runs_no_command_of_several_keys_in_steps(bool isStarting) =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, cluster =>
+        {
+            var keys = new SessionKeys(new ClientState(), cluster[1], Find, int.MaxValue, cluster.Time);
+            string[] requests = ["rename a b", "renamenx a b", "msetnx a 1 b 2", "mset a 1 b 2", "copy a b", "del a"];
+            Assert.All(requests.Select(static request => Asking.WordsOf(request)), request =>
+                Assert.Equal(CommandPath.Leader, keys.PathOf(Job.CommandOf(request), request))
+            );
+            return Task.CompletedTask;
+
+            CommandRouter? Find(bool writes, out Reply? problem)
+            {
+                problem = writes || isStarting ? Errors.Of(ErrorCause.Transient, "Try again.") : null;
+                return problem is null ? cluster.Nodes[1].Engine.Commands : null;
+            }
+        });
+
     [Fact]
     public void A_client_that_waits_for_a_borrowed_list_is_served_at_once() =>
         Run(
