@@ -91,7 +91,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
 
         // A node that dies cannot take back what it has sent on, and that is carried out until its deadline.
         command.OverAt = command.EndedAt + (command.Told == Told.Unknown ? (5 * Plan.Timeout) + TimeSpan.FromSeconds(0.2) : TimeSpan.Zero);
-        command.DotsUntil = command.Told == Told.Unknown ? UnixTime.From(history.Clocks.Latest) : null;
+        command.DotsUntil = command.Told == Told.Unknown ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
         command.WasUndisturbed = IsUndisturbedSince(command) && command.EndedAt - command.BeganAt < Plan.Timeout / 4;
         command.Shown.ForEach(shown => Moved(command.Key, shown.Name)); // the move may be of the same round, and not answered yet
         if (command is { Kind: CommandKind.Move, Shown: [var (_, name)] } && Moved(command.Target, name) is { Adder: null } moved)
