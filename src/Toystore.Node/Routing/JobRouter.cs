@@ -182,7 +182,10 @@ internal sealed partial class JobRouter
             if (attempt.Instead is not { } reply)
             {
                 NoteLeader(sending, choice, attempt.Replies);
-                return attempt.Replies;
+                var answered = CountBeforeLeaderChange(jobs, attempt.Replies);
+                return answered == attempt.Replies.Count
+                    ? attempt.Replies
+                    : await SendRestAgainAsync(jobs, [.. attempt.Replies.Take(answered)]);
             }
 
             if (sending is { IsForHub: true, Separable: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
@@ -199,6 +202,30 @@ internal sealed partial class JobRouter
         return await RepliesWithoutLeaderAsync(sending, search.Refusal, cluster);
     }
 
+    // Returns the number of replies before the last ones, which say that the leader is changing. A script may have run and said so itself.
+    private static int CountBeforeLeaderChange(Job[] jobs, IReadOnlyList<Reply> replies)
+    {
+        var count = replies.Count;
+        while (
+            count > 0
+            && replies[count - 1] is Reply.Error { Cause: not null } error
+            && error.Text.EndsWith(Refusals.NoLeader.Detail, StringComparison.Ordinal)
+            && jobs[count - 1] is { IsOrdered: true } and ({ IsTransaction: true } or { IsScriptOrTransaction: false })
+        )
+        {
+            count--;
+        }
+
+        return count;
+    }
+
+    // While the leader changes, the jobs without a reply try again as long as they have time.
+    private async Task<Reply[]> SendRestAgainAsync(Job[] jobs, Reply[] replies)
+    {
+        await Task.Delay(BetweenQuestions, _parts.Time);
+        return [.. replies, .. Enumerable.Repeat(JobBatch.Again, jobs.Length - replies.Length)];
+    }
+
     private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal, ClusterSnapshot cluster)
     {
         if (sending.Separable > 0)
@@ -206,11 +233,9 @@ internal sealed partial class JobRouter
             return [.. Enumerable.Repeat(JobBatch.Alone, sending.Separable)];
         }
 
-        // Owners name each other only while the leader changes, so the jobs try again as long as they have time.
-        if (refusal == Refusals.NoLeader && cluster.HasOneOrder && !sending.IsForHub)
+        if (refusal == Refusals.NoLeader && cluster.HasOneOrder)
         {
-            await Task.Delay(BetweenQuestions, _parts.Time);
-            return [.. Enumerable.Repeat(JobBatch.Again, sending.Jobs.Length)];
+            return await SendRestAgainAsync(sending.Jobs, replies: []);
         }
 
         // The hub may have refused for a slot that the later jobs do not use.

@@ -230,6 +230,22 @@ public sealed class HubTests
             }
         );
 
+    [Fact]
+    public void A_transaction_outlasts_a_hub_that_gets_no_ballot_at_its_first_try() =>
+        TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            foreach (var owner in (int[])[2, 3])
+            {
+                cluster.Link(1, owner).Rule = static request => request is PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
+            }
+
+            var transaction = cluster.ExecAsync(4, $"incr {cluster.KeyOf(1, 2, 3)}", $"incr {cluster.KeyOf(2, 3, 4)}");
+            await cluster.PassAsync(2500);
+            Assert.False(transaction.IsCompleted);
+            cluster.Heal();
+            Assert.Equal("[1 1]", await transaction);
+        });
+
     // Seven members. The first key's owners are 1, 2 and 3, and those of the second 4, 5 and 6.
     private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>
         TestCluster.Run(VotingWorld.Five with { Members = 7 }, cluster =>
