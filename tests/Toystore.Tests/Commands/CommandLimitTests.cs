@@ -173,11 +173,11 @@ public sealed partial class CommandLimitTests
     [Fact]
     public async Task A_read_of_streams_in_several_slots_ends_at_the_limit()
     {
-        Run("xadd small 1-1 a b");
+        Run("xadd 0 1-1 a b");
         var runner = new CountingRunner(_keys);
         AssertError(
             TooLarge,
-            await ReadCommands.InTurnAsync(runner, WordsOf("xread streams <stream small>*50 <0>*100"), new ReplyLimit(1 << 20))
+            await ReadCommands.InTurnAsync(runner, WordsOf("xread streams <stream 0>*50 <0>*100"), new ReplyLimit(1 << 20))
         );
         Assert.Equal(5, runner.Requests); // every other reply takes 490 KB
     }
