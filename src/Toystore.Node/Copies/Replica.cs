@@ -64,7 +64,7 @@ internal sealed partial class Replica(
     /// </summary>
     public HintStore? HintStore { get; set; }
 
-    /// <summary>The holds and notices on this node's keys. Those who read and write for clients check them.</summary>
+    /// <summary>The holds and notices on this node's keys. Plain reads and writes check them.</summary>
     public HeldKeys Holds { get; init; } = null!;
 
     /// <summary>The disk's record of unsynced writes; null if there is none.</summary>

@@ -13,7 +13,7 @@ namespace Toystore.Node.Requests;
 /// <param name="parts">The parts of the coordinator.</param>
 /// <param name="cluster">The topology under which the notices are left.</param>
 /// <param name="place">The key.</param>
-/// <param name="began">The timestamp before the first owner was asked.</param>
+/// <param name="began">The timestamp before any owner was asked.</param>
 internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot cluster, StoreKey place, long began)
 {
     private readonly List<NodeId> _witnesses = []; // the owners that have said yes; guards itself
