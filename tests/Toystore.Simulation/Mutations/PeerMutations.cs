@@ -4,7 +4,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class PeerMutations
 {
     private const string Codec = "src/Toystore.Node/Peers/Messages/OutcomeCodec.cs";
-    private const string Replies = "src/Toystore.Node/Peers/Messages/PeerReply.cs";
+    private const string Replies = "src/Toystore.Node/Peers/Messages/ReadMessages.cs";
     private const string Calls = "src/Toystore.Node/Peers/CallTable.cs";
     private const string Line = "src/Toystore.Node/Peers/PeerLine.cs";
     private const string Link = "src/Toystore.Node/Peers/PeerLink.cs";

@@ -11,7 +11,7 @@ internal static class WriteMutations
     private const string Forwarding = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
     private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
-    private const string Service = "src/Toystore.Node/PeerService.cs";
+    private const string Service = "src/Toystore.Node/PeerService.Storing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

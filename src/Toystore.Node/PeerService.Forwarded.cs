@@ -1,0 +1,89 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node;
+
+/// <content>Coordinates or leads the requests that other nodes forward.</content>
+internal sealed partial class PeerService
+{
+    // True if another node could lead in this one's place. None can for the only owner of a slot.
+    private static bool IsForLeader(ClusterSnapshot snapshot, PeerRequest request) =>
+        request is PeerRequest.ToLeader or PeerRequest.Votes { Kind: VoteKind.Yield }
+        || (
+            request
+                is PeerRequest.RunJobs
+                    or PeerRequest.CoordinateWrite { Options.DependsOnValue: true }
+                    or PeerRequest.Votes { Kind: VoteKind.Lend }
+            && snapshot.Topology.Quorums.Copies > 1
+        );
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> AnswerForwardedAsync(ClusterSnapshot snapshot, PeerCall call, CancellationToken cancellationToken)
+    {
+        var handover = requests.Coordination.Handover;
+        if (!handover.TryEnter())
+        {
+            if (call.Request is not (PeerRequest.CoordinateWrite { Options.DependsOnValue: true } or PeerRequest.ToLeader))
+            {
+                return PeerReply.Overloaded.Instance;
+            }
+
+            await handover.Over;
+            return new PeerReply.Written(Handover.Stopping);
+        }
+
+        try
+        {
+            return await AnswerAllAsync(snapshot, call, cancellationToken);
+        }
+        finally
+        {
+            handover.Leave();
+        }
+    }
+
+    private ValueTask<PeerReply> AnswerAsLeaderAsync(ClusterSnapshot snapshot, in PeerCall call, PeerRequest request, LeaderRole role) =>
+        request switch
+        {
+            PeerRequest.RunJobs run => Refusal(snapshot, call, run.Slot, owns: false) is { } refusal
+                ? new ValueTask<PeerReply>(refusal)
+                : jobs.Leader.AnswerAsync(run, role, snapshot.Topology.SinceOf(run.Slot), call.Deadline),
+            PeerRequest.CoordinateWrite write => Fence(snapshot, call, write.Key, owns: false)
+                ?? CoordinateAsync(snapshot, write, role, call.Deadline),
+            PeerRequest.Votes { Kind: VoteKind.Yield or VoteKind.Lend } votes => jobs.Leader.Leads.AnswerAsync(votes, call.Deadline),
+            _ => jobs.Voting.Voter.AnswerAsync((PeerRequest.Votes)request),
+        };
+
+    private async ValueTask<PeerReply> CoordinateAsync(
+        ClusterSnapshot snapshot,
+        PeerRequest.CoordinateRead read,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) => new PeerReply.Read(await requests.Coordinator.ReadAsync(snapshot, read.Key, read.Options, deadline, cancellationToken));
+
+    private async ValueTask<PeerReply> CoordinateAsync(
+        ClusterSnapshot snapshot,
+        PeerRequest.CoordinateWrite write,
+        LeaderRole role,
+        Deadline deadline
+    )
+    {
+        var (key, value, options) = write;
+        var refused =
+            options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
+            : requests.Coordinator.CanStore(value) ? null
+            : requests.Coordinator.Unwritable();
+        var (outcome, redirect) =
+            refused is not null ? (refused, null)
+            : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
+            : (await requests.Coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline), null);
+        return redirect is not null ? new PeerReply.Redirected(redirect)
+            : outcome is null ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
+            : new PeerReply.Written(outcome);
+    }
+}

@@ -1,0 +1,111 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Voting;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node;
+
+/// <content>Reads this node's copies for other nodes, and holds keys for their rounds.</content>
+internal sealed partial class PeerService
+{
+    private HeldKeys Holds => copies.Replica.Holds;
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> ReadContainerAsync(PeerRequest.ReadContainer read, CancellationToken cancellationToken)
+    {
+        var place = StoreKey.Data(read.Key);
+        var watch = Holds.Watch(place.Slot);
+        var held = await copies.Replica.ReadAsync(read.Key, cancellationToken);
+        return held.Trouble == RecordTrouble.Unreadable
+            ? new PeerReply.Failed(HeldContainer.CannotBeRead)
+            : new PeerReply.Held(held.Container, held.Unknowing) { Hold = HoldSince(place, watch) };
+    }
+
+    // Earlier releases cannot read any other state than free.
+    private HoldState HoldSince(in StoreKey place, HoldWatch watch) =>
+        basis.Cluster.Now.HasOneOrder ? Holds.StateSince(place, watch) : HoldState.Free;
+
+    [SkipLocalsInit]
+    private PeerReply ReadValue(Key key)
+    {
+        Span<byte> record = stackalloc byte[RequestBatch.SentValueBytesMax];
+        var now = UnixTime.From(basis.Seams.Time.GetUtcNow());
+        var place = StoreKey.Data(key);
+        var watch = Holds.Watch(place.Slot);
+        return !copies.Replica.TryReadLastValue(place, now, record, out var value, out var digest)
+                ? new PeerReply.Failed("the key has to be read in another way")
+            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray()) { Hold = HoldSince(place, watch) }
+            : new PeerReply.HeldValue(digest, null) { Hold = HoldSince(place, watch) };
+    }
+
+    // Answers a question for the digest or the last write.
+    private ValueTask<PeerReply> ReadVersionsAsync(
+        ClusterSnapshot snapshot,
+        in PeerCall call,
+        PeerRequest.OfKey read,
+        CancellationToken cancellationToken
+    )
+    {
+        var place = StoreKey.Data(read.Key);
+        if (Refusal(snapshot, call, place.Slot, owns: true) is { } refusal)
+        {
+            return new ValueTask<PeerReply>(refusal);
+        }
+
+        var noticed = read is PeerRequest.ReadLast { Notice: not 0 and var notice } ? Holds.TryNotice(place, notice) : HoldState.Free;
+        var question = new VersionQuestion(read, place, Holds.Watch(place.Slot), noticed);
+        return copies.Replica.TryReadDigest(place, out var digest, out var last, out var unknowing)
+            ? new ValueTask<PeerReply>(Versions(question, digest, last, unknowing))
+            : ReadVersionsAsync(question, cancellationToken);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> ReadVersionsAsync(VersionQuestion question, CancellationToken cancellationToken)
+    {
+        var held = await copies.Replica.ReadAsync(question.Place.Key, cancellationToken);
+        return held.Trouble == RecordTrouble.Unreadable
+            ? new PeerReply.Failed(HeldContainer.CannotBeRead)
+            : Versions(question, held.Container.Digest, held.Container.LastWrite?.Dot ?? default, held.Unknowing);
+    }
+
+    private PeerReply Versions(in VersionQuestion question, ulong digest, Dot last, bool unknowing) =>
+        question.Request switch
+        {
+            PeerRequest.ReadLast { Notice: 0 } => new PeerReply.LastWrite(last, unknowing),
+            PeerRequest.ReadLast => new PeerReply.LastWrite(last, unknowing)
+            {
+                Hold = question.Noticed,
+                Digest = digest,
+                Mark = copies.Marks.Mark,
+            },
+            _ => new PeerReply.HeldDigest(digest, unknowing) { Hold = HoldSince(question.Place, question.Watch) },
+        };
+
+    private async ValueTask<PeerReply> ReadKeptAsync(PeerRequest.ReadKept read, CancellationToken cancellationToken) =>
+        new PeerReply.Held(await copies.Hints.ReadAsync(read.Key, cancellationToken), Unknowing: false);
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> HoldAsync(ClusterSnapshot snapshot, PeerCall call, PeerRequest.HoldKey request)
+    {
+        var place = StoreKey.Data(request.Key);
+        if (!await copies.Replica.Holds.HoldAsync(place, request.Hold, HoldingRead.NoticeWaitOf(requests.Coordination)))
+        {
+            return new PeerReply.Failed("it is starting or being refilled, or cannot store a promise");
+        }
+
+        return request.Fetches
+            ? PeekContainer(place)
+            : await AnswerAsync(snapshot, call with { Request = new PeerRequest.ReadDigest(request.Key) }, CancellationToken.None);
+    }
+
+    // A question for the digest or the last write, whose copy is being read. Noticed: the state that its notice has met.
+    private readonly record struct VersionQuestion(PeerRequest.OfKey Request, StoreKey Place, HoldWatch Watch, HoldState Noticed);
+}

@@ -1,0 +1,189 @@
+using System.Runtime.CompilerServices;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+using Toystore.Tasks;
+
+namespace Toystore.Node;
+
+/// <content>Stores the copies and hints that other nodes send.</content>
+internal sealed partial class PeerService
+{
+    private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
+
+    // Step 7 of a PUT (ARCHITECTURE.md): another owner merges it into its copy.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since)
+    {
+        var place = StoreKey.Data(write.Key);
+        var watch = Holds.Watch(place.Slot);
+        var local = await copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since));
+        var reply = ReplyTo(write, local, await local.Stored);
+
+        // After these two refusals the write comes again, so its notice stays.
+        return reply is PeerReply.Stale or PeerReply.StaleEpoch
+            ? reply
+            : WithVerdict(reply, place, write.Notice, watch, PlainOrder.IsLast(write.Container, local.Result));
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> StoreAsync(ClusterSnapshot snapshot, PeerRequest.StoreTogether together)
+    {
+        var (first, keys) = (together.Each[0], Array.ConvertAll(together.Each, static store => store.Key));
+        var slot = Slot.Of(first.Key);
+        if (!AreDistinctIn(slot, keys))
+        {
+            return new PeerReply.Failed("writes that are stored together are of different keys in one slot");
+        }
+
+        var arrived = Array.ConvertAll(together.Each, store => new Arrived(
+            store.Container,
+            ArrivalOf(store, snapshot.Topology.SinceOf(slot))
+        ));
+        var local = await copies.Replica.MergeTogetherAsync(
+            Array.ConvertAll(keys, key => new StoreKey(StoreArea.Data, slot, key)),
+            arrived,
+            first.Durability
+        );
+        return ReplyTo(first, local.Each[0], await local.FinishAsync());
+    }
+
+    // Ends the notice of a write that the disk has answered.
+    private PeerReply WithVerdict(PeerReply reply, in StoreKey place, ulong notice, HoldWatch watch, bool isLast)
+    {
+        if (notice == 0)
+        {
+            return reply;
+        }
+
+        var verdict = Holds.Judge(place, notice, watch, isLast);
+        return reply is PeerReply.Stored ? PeerReply.Stored.Of(verdict) : reply;
+    }
+
+    private PeerReply.Here Withdraw(PeerRequest.Withdraw notice)
+    {
+        Holds.EndNotice(StoreKey.Data(notice.Key), notice.Notice);
+        return PeerReply.Here.Instance;
+    }
+
+    private static bool AreDistinctIn(Slot slot, Key[] keys)
+    {
+        var seen = keys.Length > 8 ? new HashSet<Key>(keys.Length) : null; // fewer are compared faster than hashed
+        for (var index = 0; index < keys.Length; index++)
+        {
+            if (Slot.Of(keys[index]) != slot || !(seen?.Add(keys[index]) ?? !keys.AsSpan(0, index).Contains(keys[index])))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // An owner keeps no hint for another owner: the write would be on fewer machines than it counts for.
+    private ValueTask<PeerReply> KeepAsync(ClusterSnapshot snapshot, PeerRequest.Store write)
+    {
+        var slot = Slot.Of(write.Key);
+        return snapshot.PositionOfSelf(slot) >= 0 || !snapshot.Ring.IsOwner(slot, write.For) || !snapshot.IsMember(write.For)
+            ? new ValueTask<PeerReply>(
+                new PeerReply.Refused(StoreWrite.ReadOnly, $"{snapshot.Self} does not stand in for {write.For} in slot {slot}")
+            )
+            : ReplyToAsync(
+                write,
+                copies.Hints.KeepAsync(
+                    write.For,
+                    write.Key,
+                    write.Container,
+                    write.Durability,
+                    write.Counts,
+                    ArrivalOf(write, snapshot.Topology.SinceOf(slot))
+                )
+            );
+    }
+
+    private static Arrival ArrivalOf(PeerRequest.Store write, ulong since) =>
+        new(IsForeign: true, write.Newest, write.Stamp)
+        {
+            Since = since,
+            IsOffer = write.IsOffer,
+            IsNext = write.IsNext,
+        };
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<PeerReply> ReplyToAsync(PeerRequest.Store write, ValueTask<LocalWrite> changing)
+    {
+        var kept = await changing;
+        return ReplyTo(write, kept, await kept.Stored);
+    }
+
+    private PeerReply ReplyTo(PeerRequest.Store write, in LocalWrite local, StoreWrite stored)
+    {
+        if (local.Refusal != CopyRefusal.None)
+        {
+            return Refused(write, local, stored);
+        }
+
+        if (stored != StoreWrite.Done)
+        {
+            return NotWritten(stored);
+        }
+
+        var highest = local.Result.LastWrite;
+        var isHigher =
+            write.TellHigher
+            && highest is not null
+            && !write.Container.Context.Covers(highest.Dot)
+            && !IsReplaced(write.Newest, local.Result);
+        return isHigher ? new PeerReply.Stored(highest!.Dot.Time) : Stored;
+    }
+
+    private PeerReply.Refused NotWritten(StoreWrite outcome) => new(outcome, basis.Seams.Store.State.Problem ?? "its store did not write");
+
+    // A write that was replaced before it came here had been seen by then: it is the earlier one, and must not be brought above the other.
+    private static bool IsReplaced(Dot write, Container now)
+    {
+        foreach (var sibling in now.Siblings)
+        {
+            if (sibling.Dot == write)
+            {
+                return false;
+            }
+        }
+
+        return write != default;
+    }
+
+    private PeerReply Refused(PeerRequest.Store write, in LocalWrite local, StoreWrite reason)
+    {
+        switch (local.Refusal)
+        {
+            case CopyRefusal.TooLow:
+                return new PeerReply.TooLow(copies.Marks.Mark);
+            case CopyRefusal.Stale:
+                basis.Counters.CountStale();
+                return new PeerReply.Stale(copies.Marks.StampOf(Slot.Of(write.Key)));
+            case CopyRefusal.Overtaken:
+                return new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch);
+            case CopyRefusal.NotHeard:
+                return new PeerReply.Refused(
+                    StoreWrite.Overloaded,
+                    "it has just started, and refuses new writes until it has heard from another member"
+                );
+            case CopyRefusal.Leaving:
+                return new PeerReply.Refused(reason, "it is leaving the cluster");
+            case CopyRefusal.Changed:
+                return new PeerReply.Refused(reason, "it holds a value that this update did not see");
+            case CopyRefusal.Unreadable:
+                return new PeerReply.Refused(reason, HeldContainer.CannotBeRead);
+            case CopyRefusal.NotWritable:
+                return new PeerReply.Refused(reason, local.Detail ?? basis.Seams.Store.State.Problem ?? "its store did not write");
+            default:
+                throw new InvalidOperationException($"a container that has arrived is not refused as {local.Refusal}");
+        }
+    }
+}

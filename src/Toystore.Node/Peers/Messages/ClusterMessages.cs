@@ -1,0 +1,162 @@
+using Toystore.Core.Agreement;
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Peers.Messages;
+
+/// <content>The requests about membership and the topology.</content>
+internal abstract partial record PeerRequest
+{
+    /// <summary>
+    /// Tells whom the sender knows, and asks for the same. Bytes that only membership understands. Answered by
+    /// <see cref="PeerReply.Members"/>.
+    /// </summary>
+    public sealed record ExchangeMembers(ReadOnlyMemory<byte> Table) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.ExchangeMembers;
+
+        internal override long PayloadBound => Table.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Table.Span);
+
+        internal static PeerRequest Parse(ref ByteReader from) => new ExchangeMembers(from.Bytes());
+    }
+
+    /// <summary>
+    /// Brings an order about the keys of the cluster: a <see cref="Core.Membership.KeyOrder"/>, sealed. Answered by
+    /// <see cref="PeerReply.KeyLetter"/>.
+    /// </summary>
+    public sealed record KeyLetter(ReadOnlyMemory<byte> Letter) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskKeys;
+
+        internal override long PayloadBound => Letter.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Letter.Span);
+
+        internal static PeerRequest Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
+    }
+
+    /// <summary>
+    /// Brings a <see cref="RegisterRequest"/> for a node's acceptor. Answered by <see cref="PeerReply.Register"/>, whatever topology either
+    /// side has.
+    /// </summary>
+    public sealed record Register(ReadOnlyMemory<byte> Message) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskRegister;
+
+        internal override long PayloadBound => Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+
+        internal static PeerRequest Parse(ref ByteReader from) => new Register(from.Bytes());
+    }
+
+    /// <summary>
+    /// Tells the epoch of the sender's topology (0 of lineage 0: none), and asks for the receiver's. Answered by
+    /// <see cref="PeerReply.Topology"/>.
+    /// </summary>
+    public sealed record AskTopology(Epoch Mine) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskTopology;
+
+        internal override void Write(FrameWriter to) => to.Epoch(Mine);
+
+        internal static PeerRequest Parse(ref ByteReader from) => new AskTopology(from.Epoch());
+    }
+
+    /// <summary>
+    /// Asks to be let into the cluster as this member. Answered by <see cref="PeerReply.Entered"/>, also to a node that is no member yet.
+    /// </summary>
+    public sealed record Enter(Member Member) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskEntry;
+
+        internal override long PayloadBound => MemberCodec.BytesMax;
+
+        internal override void Write(FrameWriter to) => MemberCodec.Write(to, Member);
+
+        internal static PeerRequest? Parse(ref ByteReader from) => MemberCodec.Read(ref from) is { } member ? new Enter(member) : null;
+    }
+}
+
+/// <content>The replies about membership and the topology.</content>
+internal abstract partial record PeerReply
+{
+    /// <summary>The members that a node knows, in bytes that only membership understands.</summary>
+    public sealed record Members(ReadOnlyMemory<byte> Table) : PeerReply
+    {
+        internal override FrameType Type => FrameType.Members;
+
+        internal override long PayloadBound => Table.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Table.Span);
+
+        internal static PeerReply Parse(ref ByteReader from) => new Members(from.Bytes());
+    }
+
+    /// <summary>The answer to an order about the keys of the cluster: a <see cref="Core.Membership.KeyAnswer"/>, sealed.</summary>
+    public sealed record KeyLetter(ReadOnlyMemory<byte> Letter) : PeerReply
+    {
+        internal override FrameType Type => FrameType.TellKeys;
+
+        internal override long PayloadBound => Letter.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Letter.Span);
+
+        internal static PeerReply Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
+    }
+
+    /// <summary>The answer of an acceptor: a <see cref="RegisterReply"/>.</summary>
+    public sealed record Register(ReadOnlyMemory<byte> Message) : PeerReply
+    {
+        internal override FrameType Type => FrameType.TellRegister;
+
+        internal override long PayloadBound => Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+
+        internal static PeerReply Parse(ref ByteReader from) => new Register(from.Bytes());
+    }
+
+    /// <summary>
+    /// The newest topology that a node has (0 of lineage 0: none), and which disk; 0 if it does not know that yet.
+    /// <paramref name="Options"/>: the fingerprint of what its options would found.
+    /// </summary>
+    public sealed record Topology(Epoch Newest, DiskId Disk, ulong Options) : PeerReply
+    {
+        internal override FrameType Type => FrameType.TellTopology;
+
+        internal override long PayloadBound => Small;
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Epoch(Newest);
+            to.U64(Disk.Value);
+            to.U64(Options);
+        }
+
+        internal static PeerReply Parse(ref ByteReader from) => new Topology(from.Epoch(), new DiskId(from.U64()), from.U64());
+    }
+
+    /// <summary>
+    /// The node is a member; or, if there is a <paramref name="Problem"/>, not yet. <paramref name="IsRefused"/>: the topology is against
+    /// it, and trying again helps only if somebody changes something.
+    /// </summary>
+    public sealed record Entered(string? Problem, bool IsRefused) : PeerReply
+    {
+        internal override FrameType Type => FrameType.TellEntry;
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Bool(IsRefused);
+            to.Detail(Problem ?? "");
+        }
+
+        internal static PeerReply Parse(ref ByteReader from)
+        {
+            var (isRefused, problem) = (from.Bool(), from.Text());
+            return new Entered(problem.Length == 0 ? null : problem, isRefused);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+
+namespace Toystore.Node.Peers.Messages;
+
+/// <content>The requests that have another node coordinate a client's read or write.</content>
+internal abstract partial record PeerRequest
+{
+    /// <summary>Has a read coordinated for a client of the sender. Answered by <see cref="PeerReply.Read"/>.</summary>
+    public sealed record CoordinateRead(Key Key, ReadOptions Options) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.CoordinateRead;
+
+        internal override long PayloadBound => Key.Length + 32;
+
+        internal override string SpanName => "coordinate.read";
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Key(Key);
+            OutcomeCodec.Write(to, Options);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from) => new CoordinateRead(from.Key(), OutcomeCodec.ReadOptions(ref from));
+    }
+
+    /// <summary>
+    /// Has a write coordinated, or a delete if there is no value, for a client of the sender. Answered by <see cref="PeerReply.Written"/>.
+    /// </summary>
+    public sealed record CoordinateWrite(Key Key, Value? Value, WriteOptions Options) : PeerRequest
+    {
+        /// <summary>The options of writes that may be carried out together, where the last write wins.</summary>
+        public static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins };
+
+        private static readonly WriteOptions PlainExpected = Plain with { Order = WriteOrder.Expected };
+        private static readonly WriteOptions PlainRequired = Plain with { Order = WriteOrder.Required };
+
+        /// <summary>Returns <see cref="Plain"/> with an order, if batches have that order.</summary>
+        public static WriteOptions PlainIn(WriteOrder order) =>
+            order switch
+            {
+                WriteOrder.Expected => PlainExpected,
+                WriteOrder.Required => PlainRequired,
+                _ => Plain,
+            };
+
+        /// <summary>True if the write may be carried out together with others.</summary>
+        public bool IsPlain => Options == PlainIn(Options.Order) && Value is { ContentType: null, ContentEncoding: null };
+
+        internal override FrameType Type => FrameType.CoordinateWrite;
+
+        internal override long PayloadBound =>
+            Key.Length
+            + OutcomeCodec.SizeBound(Options)
+            + (Value is { } value ? OutcomeCodec.SizeBound(value) : 0)
+            + (Options.Update is { } update ? UpdateCodec.SizeBound(update) : 0);
+
+        internal override string SpanName => "coordinate.write";
+
+        internal override int Level =>
+            Options.Order != WriteOrder.Preferred ? ClusterLevel.OfOneOrder
+            : Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null }
+                ? ClusterLevel.OfContentEncodings
+            : ClusterLevel.First;
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Key(Key);
+            OutcomeCodec.Write(to, Options);
+            to.Bool(Value is not null);
+            if (Value is { } value)
+            {
+                OutcomeCodec.Write(to, value);
+            }
+
+            to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1)));
+            if (Options.Update is { } update)
+            {
+                UpdateCodec.Write(to, update);
+            }
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from)
+        {
+            var key = from.Key();
+            var options = OutcomeCodec.WriteOptions(ref from);
+            Value? value = from.Bool() ? OutcomeCodec.Value(ref from) : null;
+            var flags = from.U8(max: ((int)WriteOrder.None << 1) | 1);
+            options = flags > 1 ? options with { Order = (WriteOrder)(flags >> 1) } : options;
+            return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options);
+        }
+    }
+}
+
+/// <content>The outcomes of forwarded requests.</content>
+internal abstract partial record PeerReply
+{
+    /// <summary>The outcome of a read that was coordinated for the sender's client.</summary>
+    public sealed record Read(ReadOutcome Outcome) : PeerReply
+    {
+        internal override FrameType Type => FrameType.Read;
+
+        internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
+
+        internal override int Level =>
+            Outcome is ReadOutcome.Found found && found.Values.Any(static value => value.ContentEncoding is not null)
+                ? ClusterLevel.OfContentEncodings
+                : ClusterLevel.First;
+
+        internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
+
+        internal static PeerReply? Parse(ref ByteReader from) =>
+            OutcomeCodec.ReadOutcome(ref from) is { } outcome ? new Read(outcome) : null;
+    }
+
+    /// <summary>The outcome of a write that was coordinated for the sender's client.</summary>
+    public sealed record Written(WriteOutcome Outcome) : PeerReply
+    {
+        internal override FrameType Type => FrameType.Written;
+
+        internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
+
+        internal override int Level =>
+            Outcome is WriteOutcome.Done { Update.Value.ContentEncoding: not null } ? ClusterLevel.OfContentEncodings : ClusterLevel.First;
+
+        internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
+
+        internal static PeerReply? Parse(ref ByteReader from) =>
+            OutcomeCodec.WriteOutcome(ref from) is { } outcome ? new Written(outcome) : null;
+    }
+}

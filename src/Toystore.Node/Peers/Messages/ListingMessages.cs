@@ -1,0 +1,147 @@
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+
+namespace Toystore.Node.Peers.Messages;
+
+/// <content>The requests to list keys.</content>
+internal abstract partial record PeerRequest
+{
+    /// <summary>
+    /// Asks for the keys with a prefix that the receiver holds, from right after <paramref name="After"/> in slot <paramref name="First"/>
+    /// on, or from its beginning if that is null. Answered by <see cref="PeerReply.Keys"/>.
+    /// </summary>
+    public sealed record ScanKeys(ReadOnlyMemory<byte> Prefix, Slot First, Key? After, int Limit) : PeerRequest
+    {
+        /// <summary>
+        /// The lowest hash of a key in the first slot, where there is no key to go on after. Its lowest bit says that keys are not wanted
+        /// that show no value.
+        /// </summary>
+        public KeyHash From { get; init; }
+
+        internal override FrameType Type => FrameType.ScanKeys;
+
+        internal override long PayloadBound => 8 + Prefix.Length + (After?.Length ?? 0);
+
+        internal override string SpanName => "replica.list";
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Bytes(Prefix.Span);
+            to.U16(First.Index);
+            to.Bool(After is not null);
+            if (After is { } last)
+            {
+                to.Key(last);
+            }
+
+            to.I32(Limit);
+            to.U64(From.Value);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from)
+        {
+            var (prefix, first) = (from.Bytes(), from.Slot());
+            Key? after = from.Bool() ? from.Key() : default(Key?);
+            return new ScanKeys(prefix, first, after, from.I32()) { From = new KeyHash(from.U64()) };
+        }
+    }
+
+    /// <summary>
+    /// Asks for the keys with a prefix that the receiver holds and that show a value, in order of their bytes, from <paramref name="From"/>
+    /// on. Of those that are the same up to the first delimiter after the prefix, only the first one is wanted. Answered by <see
+    /// cref="PeerReply.Keys"/>. Only for clusters in which all members know it, from <see cref="ClusterLevel.OfReplacing"/> on.
+    /// </summary>
+    public sealed record ScanNames(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Delimiter, int Limit)
+        : PeerRequest
+    {
+        internal override FrameType Type => FrameType.ScanNames;
+
+        internal override long PayloadBound => 16 + Prefix.Length + From.Length + Delimiter.Length;
+
+        internal override string SpanName => "replica.list";
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Bytes(Prefix.Span);
+            to.Bytes(From.Span);
+            to.Bytes(Delimiter.Span);
+            to.I32(Limit);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from) => new ScanNames(from.Bytes(), from.Bytes(), from.Bytes(), from.I32());
+    }
+}
+
+/// <content>The reply with a page of keys.</content>
+internal abstract partial record PeerReply
+{
+    /// <summary>
+    /// Keys in the order that was asked for, each with its container without the values' bytes. Everything up to <paramref name="Covered"/>
+    /// is there, or everything, if that is null.
+    /// </summary>
+    public sealed record Keys(IReadOnlyList<HeldKey> Page, ScanPosition? Covered) : PeerReply
+    {
+        private const int HeldKeyBytesMin = 2 + 1 + 1 + 3;
+
+        /// <summary>Returns an answer that has everything up to a key.</summary>
+        public static Keys UpTo(IReadOnlyList<HeldKey> page, Key covered) => new(page, new ScanPosition(Slot.Of(covered), covered));
+
+        internal override FrameType Type => FrameType.Keys;
+
+        internal override long PayloadBound
+        {
+            get
+            {
+                var size = 16L + (Covered?.Key.Length ?? 0);
+                for (var i = 0; i < Page.Count; i++)
+                {
+                    size += 3 + Page[i].Key.Length + ContainerCodec.SizeOf(Page[i].Container);
+                }
+
+                return size;
+            }
+        }
+
+        internal override int Level => Page.Select(static held => held.Container.Level).DefaultIfEmpty(ClusterLevel.First).Max();
+
+        internal override void Write(FrameWriter to)
+        {
+            to.Bool(Covered is not null);
+            if (Covered is { } covered)
+            {
+                to.U16(covered.Slot.Index);
+                to.Key(covered.Key);
+            }
+
+            to.U32((uint)Page.Count);
+            for (var i = 0; i < Page.Count; i++)
+            {
+                to.Key(Page[i].Key);
+                to.Bool(Page[i].Unknowing);
+                to.Container(Page[i].Container);
+            }
+        }
+
+        internal static PeerReply Parse(ref ByteReader from)
+        {
+            ScanPosition? covered = from.Bool() ? new ScanPosition(from.Slot(), from.Key()) : null;
+            var page = new HeldKey[from.Length(HeldKeyBytesMin)];
+            for (var i = 0; i < page.Length && !from.HasFailed; i++)
+            {
+                var (key, unknowing) = (from.Key(), from.Bool());
+                page[i] = new HeldKey(key, from.Container(), unknowing);
+            }
+
+            return new Keys(page, covered);
+        }
+    }
+}
+
+/// <summary>A key and what is known of it, without the values' bytes.</summary>
+internal readonly record struct HeldKey(Key Key, Container Container, bool Unknowing);
+
+/// <summary>The end of the part of a slot that a scan has covered: the last key that it looked at.</summary>
+internal readonly record struct ScanPosition(Slot Slot, Key Key);
