@@ -8,22 +8,19 @@ namespace Toystore.Commands;
 /// </content>
 internal sealed partial class Collection
 {
-    private const int BytesOfExpiry = 64;
-
     private static readonly Comparer<Element> ByExpiry = Comparer<Element>.Create(
         static (x, y) => x.ExpiresAt!.Value.CompareTo(y.ExpiresAt!.Value) is not 0 and var order ? order : Element.ByName.Compare(x, y)
     );
 
-    private SortedSet<Element>? _expiring; // those that commands see
-    private HashSet<Element>? _expired;
-    private long _expiredMemory;
+    private ElementOrder? _expiring; // those that commands see
+    private ElementTable? _expired;
     private UnixTime _hiddenUpTo;
 
     /// <summary>True if any field that commands see has an expiry.</summary>
     public bool HasExpiring => _expiring is { Count: > 0 };
 
     /// <summary>The moment at which the last field expires; null unless there are fields, and all have an expiry.</summary>
-    public UnixTime? EndsAt => _expiring?.Count == Count ? _expiring.Max?.ExpiresAt : null;
+    public UnixTime? EndsAt => Count > 0 && _expiring?.Count == Count ? _expiring[Count - 1].ExpiresAt : null;
 
     /// <summary>The number of hidden fields.</summary>
     public int ExpiredCount => _expired?.Count ?? 0;
@@ -31,7 +28,7 @@ internal sealed partial class Collection
     /// <summary>All elements that are stored, hidden or not.</summary>
     public IEnumerable<Element> Stored => _expired is null ? _elements : _elements.Concat(_expired);
 
-    private long MemoryOfExpiries => ((long)(_expiring?.Count ?? 0) * BytesOfExpiry) + _expiredMemory;
+    private long MemoryOfExpiries => (_expiring?.Memory ?? 0) + (_expired?.Memory ?? 0);
 
     /// <summary>Returns the stored element with a name, hidden or not; null if there is none.</summary>
     public Element? FindStored(ReadOnlySpan<byte> name) => Find(name) ?? FindExpired(name);
@@ -40,7 +37,7 @@ internal sealed partial class Collection
     public void HideExpired(UnixTime now)
     {
         _hiddenUpTo = now;
-        while (_expiring?.Min is { } field && field.ExpiresAt <= now)
+        while (_expiring is [var field, ..] && field.ExpiresAt <= now)
         {
             Replace(field, field);
         }
@@ -54,26 +51,29 @@ internal sealed partial class Collection
         return removed.Count;
     }
 
-    private Element? FindExpired(ReadOnlySpan<byte> name) =>
-        _expired is not null && _expired.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var field) ? field : null;
+    private Element? FindExpired(ReadOnlySpan<byte> name) => _expired?.Find(name);
 
     // Returns the two elements as commands see them: null in the place of a hidden one.
     private (Element? Before, Element? After) ReplaceExpiring(Element? before, Element? after)
     {
-        if (before?.ExpiresAt is not null && _expiring?.Remove(before) != true)
+        if (before is not null && FindExpired(before.NameSpan) is not null)
         {
-            _expired!.Remove(before);
-            (_expiredMemory, before) = (_expiredMemory - BytesOfElement - before.Length, null);
+            _expired!.Replace(before, null);
+            before = null;
+        }
+        else if (before?.ExpiresAt is not null)
+        {
+            _expiring!.Replace(before, null);
         }
 
         if (after?.ExpiresAt <= _hiddenUpTo)
         {
-            (_expired ??= new(NameComparer.Instance)).Add(after!);
-            (_expiredMemory, after) = (_expiredMemory + BytesOfElement + after!.Length, null);
+            (_expired ??= new()).Replace(null, after);
+            after = null;
         }
         else if (after?.ExpiresAt is not null)
         {
-            (_expiring ??= new(ByExpiry)).Add(after);
+            (_expiring ??= new(ByExpiry, [])).Replace(null, after);
         }
 
         return (before, after);

@@ -9,13 +9,18 @@ namespace Toystore.Commands;
 /// </summary>
 internal sealed partial class Collection(KeyType type)
 {
-    /// <summary>The memory of an element beside its content, in bytes: two objects, and an entry of the table.</summary>
+    /// <summary>
+    /// The bytes that limits count for an element beside its content. It takes less than half of that at rest. The remainder is for
+    /// commands and loads that handle all elements at once.
+    /// </summary>
     public const int BytesOfElement = 138;
 
-    private const int BytesOfRank = 48;
-
-    private readonly HashSet<Element> _elements = new(NameComparer.Instance);
+    // Lists and streams always need the order of their names, so they do without a table.
+    private readonly IElementIndex _elements = type is KeyType.List or KeyType.Stream
+        ? new ElementOrder(Element.ByName, [])
+        : new ElementTable();
     private ElementOrder[] _orders = [];
+    private long _storedMemory;
 
     /// <summary>The type, which says what the names and values of the elements mean.</summary>
     public KeyType Type => type;
@@ -27,10 +32,14 @@ internal sealed partial class Collection(KeyType type)
     public long Length { get; private set; }
 
     /// <summary>An estimate of the memory that the collection takes, in bytes.</summary>
-    public long Memory => Length + ((long)Count * (BytesOfElement + (_orders.Length * BytesOfRank))) + MemoryOfExpiries;
+    public long Memory =>
+        _storedMemory + _elements.Memory + (_orders is [var order, ..] ? _orders.Length * order.Memory : 0) + MemoryOfExpiries;
 
-    /// <summary>The part of <see cref="Memory"/> that a stream's groups, consumers and pending entries take, without orders.</summary>
-    public long MemoryOfGroups { get; private set; }
+    /// <summary>The size that counts towards <see cref="CollectionLimit"/>, in bytes.</summary>
+    public long Size { get; private set; }
+
+    /// <summary>The part of <see cref="Size"/> that a stream's groups, consumers and pending entries take.</summary>
+    public long SizeOfGroups { get; private set; }
 
     /// <summary>The elements in no particular order. The collection must not change while they are enumerated.</summary>
     public IReadOnlyCollection<Element> All => _elements;
@@ -50,8 +59,7 @@ internal sealed partial class Collection(KeyType type)
     public OpenKey? OpenAs { get; set; }
 
     /// <summary>Returns the element with a name; null if there is none.</summary>
-    public Element? Find(ReadOnlySpan<byte> name) =>
-        _elements.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var element) ? element : null;
+    public Element? Find(ReadOnlySpan<byte> name) => _elements.Find(name);
 
     /// <summary>
     /// Writes an element, from copies of the bytes. Returns true if its name is new. An element that is there with the same value is
@@ -59,7 +67,7 @@ internal sealed partial class Collection(KeyType type)
     /// </summary>
     public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default, UnixTime? expiresAt = null)
     {
-        var (shown, after) = (Find(name), new Element(name, value) { ExpiresAt = expiresAt });
+        var (shown, after) = (Find(name), Element.Of(name, value, expiresAt));
         Change(shown ?? FindExpired(name), after);
         return shown is null;
     }
@@ -76,26 +84,22 @@ internal sealed partial class Collection(KeyType type)
         return true;
     }
 
-    /// <summary>Exchanges an element for another of the same name, without telling anybody: to load it, or to undo a change.</summary>
+    /// <summary>
+    /// Exchanges an element for another of the same name, without telling anybody: to load it, or to undo a change.
+    /// <paramref name="before"/> must be the result of <see cref="FindStored"/> for that name.
+    /// </summary>
     public void Replace(Element? before, Element? after)
     {
+        _storedMemory += (after?.HeapBytes ?? 0) - (before?.HeapBytes ?? 0);
+        Size += SizeOf(after) - SizeOf(before);
         if (before?.ExpiresAt is not null || after?.ExpiresAt is not null)
         {
             (before, after) = ReplaceExpiring(before, after);
         }
 
-        if (before is not null)
-        {
-            _elements.Remove(before);
-        }
-
-        if (after is not null)
-        {
-            _elements.Add(after);
-        }
-
+        _elements.Replace(before, after);
         Length += (after?.Length ?? 0) - (before?.Length ?? 0);
-        MemoryOfGroups += GroupMemoryOf(after) - GroupMemoryOf(before);
+        SizeOfGroups += GroupSizeOf(after) - GroupSizeOf(before);
         foreach (var order in _orders)
         {
             order.Replace(before, after);
@@ -103,10 +107,16 @@ internal sealed partial class Collection(KeyType type)
     }
 
     /// <summary>
-    /// Returns the elements in an order, which is made when it is first asked for, and kept. The comparer must be a constant.
+    /// Returns the elements in an order, which is made when it is first asked for, and kept. The comparer must be a constant, and must
+    /// tell any two names apart.
     /// </summary>
     public ElementOrder OrderOf(IComparer<Element> comparer)
     {
+        if (_elements is ElementOrder byName && comparer == byName.Comparer)
+        {
+            return byName;
+        }
+
         foreach (var order in _orders)
         {
             if (order.Comparer == comparer)
@@ -116,7 +126,7 @@ internal sealed partial class Collection(KeyType type)
         }
 
         OpenAs?.Keyspace.BeforeSorting(OpenAs, this, comparer);
-        _orders = [.. _orders, new ElementOrder(comparer, _elements)];
+        _orders = [.. _orders, new ElementOrder(comparer, [.. _elements])];
         return _orders[^1];
     }
 
@@ -124,7 +134,7 @@ internal sealed partial class Collection(KeyType type)
     public ElementRole RoleOf(Element element) =>
         type != KeyType.Stream
             ? ElementRole.Content
-            : element.Name.Span switch
+            : element.NameSpan switch
             {
                 [StoredBytes.Figures] => ElementRole.Figures,
                 [StoredBytes.Pending, ..] => ElementRole.Pending,
@@ -132,8 +142,10 @@ internal sealed partial class Collection(KeyType type)
                 _ => ElementRole.Content,
             };
 
-    private long GroupMemoryOf(Element? element) =>
-        element is not null && RoleOf(element) is ElementRole.Pending or ElementRole.Reader ? BytesOfElement + element.Length : 0;
+    private static long SizeOf(Element? element) => element is null ? 0 : BytesOfElement + element.Length;
+
+    private long GroupSizeOf(Element? element) =>
+        element is not null && RoleOf(element) is ElementRole.Pending or ElementRole.Reader ? SizeOf(element) : 0;
 
     private void Change(Element? before, Element? after)
     {
@@ -142,19 +154,13 @@ internal sealed partial class Collection(KeyType type)
     }
 
     /// <summary>Compares elements by their names, with a hash that no client can predict.</summary>
-    internal sealed class NameComparer : IEqualityComparer<Element>, IAlternateEqualityComparer<ReadOnlySpan<byte>, Element>
+    internal sealed class NameComparer : IEqualityComparer<Element>
     {
         public static readonly NameComparer Instance = new();
 
-        public bool Equals(Element? x, Element? y) => Equals(x!.Name.Span, y!);
+        public bool Equals(Element? x, Element? y) => x!.NameSpan.SequenceEqual(y!.NameSpan);
 
-        public bool Equals(ReadOnlySpan<byte> alternate, Element other) => alternate.SequenceEqual(other.Name.Span);
-
-        public int GetHashCode(Element obj) => GetHashCode(obj.Name.Span);
-
-        public int GetHashCode(ReadOnlySpan<byte> alternate) => NameHash.Of(alternate);
-
-        public Element Create(ReadOnlySpan<byte> alternate) => new(alternate, default);
+        public int GetHashCode(Element obj) => NameHash.Of(obj.NameSpan);
     }
 }
 

@@ -2,14 +2,14 @@ namespace Toystore.Commands;
 
 /// <summary>
 /// Keeps a collection from growing beyond its share of the memory, and refuses nothing that is needed to drain it. It may be well over the
-/// limit already: after a merge, at a leader with less memory, or because a read has built another order.
+/// limit already: after a merge, or at a leader with less memory.
 /// </summary>
 /// <remarks>
 /// A command may add one element to a full collection if it removes as much, as <c>XADD MAXLEN</c> does, or <c>LMOVE</c> within one list.
 /// Consumer groups have to write in order to read, so they have a reserve that producers cannot use. Deliveries get only half of it, so
 /// that a new consumer can still claim and acknowledge what is pending.
 /// </remarks>
-/// <param name="bytesMax">The memory of a full collection, in bytes.</param>
+/// <param name="bytesMax">The <see cref="Collection.Size"/> of a full collection, in bytes.</param>
 internal sealed class CollectionLimit(long bytesMax)
 {
     private const int PendingEntryBytes = Collection.BytesOfElement + 256; // with the names of its group and its consumer
@@ -29,10 +29,10 @@ internal sealed class CollectionLimit(long bytesMax)
             return;
         }
 
-        var excess = collection.Memory + after.Length - bytesMax;
+        var excess = collection.Size + after.Length - bytesMax;
         switch (collection.RoleOf(after))
         {
-            case ElementRole.Content when excess > Math.Min(collection.MemoryOfGroups, DeliveryReserveBytes / 2):
+            case ElementRole.Content when excess > Math.Min(collection.SizeOfGroups, DeliveryReserveBytes / 2):
                 _overfilled = _overfilled is null ? collection : throw Full();
                 break;
             case ElementRole.Pending when before is null:
@@ -48,7 +48,7 @@ internal sealed class CollectionLimit(long bytesMax)
         // Only the groups' own part of the excess counts against their reserve.
         void RequireReserve(long bytes)
         {
-            if (Math.Min(excess, collection.MemoryOfGroups + after.Length) > bytes)
+            if (Math.Min(excess, collection.SizeOfGroups + after.Length) > bytes)
             {
                 throw Full("acknowledge pending entries, read with a smaller COUNT, or delete unused groups and consumers");
             }
@@ -78,7 +78,7 @@ internal sealed class CollectionLimit(long bytesMax)
 
     /// <summary>Returns how many entries of a stream one read may deliver, so that their pending entries fit.</summary>
     public long DeliveriesMax(Collection stream) =>
-        Math.Max(1, Math.Max(bytesMax - stream.Memory, DeliveryReserveBytes / 2) / PendingEntryBytes);
+        Math.Max(1, Math.Max(bytesMax - stream.Size, DeliveryReserveBytes / 2) / PendingEntryBytes);
 
     private static long GrowthOf(Collection collection, IEnumerable<Change> changes) =>
         changes

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using Toystore.Core;
@@ -9,14 +10,15 @@ namespace Toystore.Commands;
 /// One element of a collection: a field with its value, a member, a member with its score, an item under its position. The name is what
 /// two sides of a partition merge by; of two values under one name the last write wins. The bytes never change.
 /// </summary>
-internal sealed class Element
+/// <remarks>
+/// A node holds millions of elements, so a small one is a single object: 40 bytes, followed by its name and its value. An array for those
+/// would take 32 bytes more. The base class lets <see cref="Name"/> and <see cref="Value"/> point into the object; there is nothing to
+/// dispose.
+/// </remarks>
+internal abstract partial class Element : MemoryManager<byte>
 {
-    private readonly byte[] _bytes;
-    private readonly int _nameLength;
-    private readonly long _expiresAtMs; // 0 for never
-
-    /// <summary>Creates an element from copies of its name and its value.</summary>
-    public Element(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => (_bytes, _nameLength) = ([.. name, .. value], name.Length);
+    private Origin? _origin;
+    private HybridTime _writtenAt;
 
     /// <summary>The order of names, byte by byte.</summary>
     public static IComparer<Element> ByName { get; } = Comparer<Element>.Create(CompareNames);
@@ -30,37 +32,47 @@ internal sealed class Element
         Comparer<Element>.Create(static (x, y) => x.Cursor.CompareTo(y.Cursor) is not 0 and var order ? order : CompareNames(x, y));
 
     /// <summary>The name, which no other element of the collection has.</summary>
-    public ReadOnlyMemory<byte> Name => _bytes.AsMemory(0, _nameLength);
+    public ReadOnlyMemory<byte> Name => CreateMemory(NameSpan.Length);
 
     /// <summary>The value; empty for the member of a set.</summary>
-    public ReadOnlyMemory<byte> Value => _bytes.AsMemory(_nameLength);
+    public abstract ReadOnlyMemory<byte> Value { get; }
+
+    /// <summary>The bytes of <see cref="Name"/>, by a shorter way.</summary>
+    public abstract ReadOnlySpan<byte> NameSpan { get; }
 
     /// <summary>The expiry of a hash's field; null for never.</summary>
-    public UnixTime? ExpiresAt
-    {
-        get => _expiresAtMs == 0 ? null : new UnixTime(_expiresAtMs);
-        init => _expiresAtMs = value is { } moment ? Math.Max(1, moment.Milliseconds) : 0;
-    }
+    public abstract UnixTime? ExpiresAt { get; }
+
+    /// <summary>The memory that the element takes, in bytes.</summary>
+    public abstract int HeapBytes { get; }
 
     /// <summary>The length of name and value together, in bytes.</summary>
-    public int Length => _bytes.Length;
+    public int Length => GetSpan().Length;
 
     /// <summary>The score of a sorted set's member, whose value is <see cref="ValueOf"/> that.</summary>
-    public double Score => BinaryPrimitives.ReadDoubleLittleEndian(_bytes.AsSpan(_nameLength));
+    public double Score => BinaryPrimitives.ReadDoubleLittleEndian(GetSpan()[^sizeof(double)..]);
 
     /// <summary>The position in a scan (<see cref="ScanCursor"/>): 63 bits of a hash of the name, the same at every node.</summary>
-    public ulong Cursor => XxHash3.HashToUInt64(_bytes.AsSpan(0, _nameLength)) >> 1;
+    public ulong Cursor => XxHash3.HashToUInt64(NameSpan) >> 1;
 
     /// <summary>The sum of the stamps of the element's stored versions; 0 while it is not stored. Commands have no use for it.</summary>
     public ulong Stamp { get; set; }
 
     /// <summary>The dot of the stored version that shows; <c>default</c> if it is not known. Commands have no use for it.</summary>
-    public Dot Dot { get; set; }
+    public Dot Dot
+    {
+        get => new(_origin?.Actor ?? default, _writtenAt);
+        set => (_origin, _writtenAt) = (Origin.Of(value.Actor, EarlierDots), value.Time);
+    }
 
     /// <summary>
     /// The dots of concurrent versions that do not show, and that a removal has to cover as well; null if there are none.
     /// </summary>
-    public Dot[]? EarlierDots { get; init; }
+    public Dot[]? EarlierDots
+    {
+        get => _origin?.EarlierDots;
+        set => _origin = Origin.Of(Dot.Actor, value);
+    }
 
     /// <summary>Returns the value of a sorted set's member with this score.</summary>
     public static byte[] ValueOf(double score)
@@ -70,6 +82,23 @@ internal sealed class Element
         return value;
     }
 
-    private static int CompareNames(Element x, Element y) =>
-        x._bytes.AsSpan(0, x._nameLength).SequenceCompareTo(y._bytes.AsSpan(0, y._nameLength));
+    private static int CompareNames(Element x, Element y) => x.NameSpan.SequenceCompareTo(y.NameSpan);
+
+    // Few actors write all elements, and hardly any element has earlier dots. So elements share this part.
+    private sealed record Origin(ActorId Actor, Dot[]? EarlierDots)
+    {
+        // Static, since an element does not know its node. A race or a collision only costs another object.
+        private static readonly Origin?[] Recent = new Origin?[4096];
+
+        public static Origin Of(ActorId actor, Dot[]? earlierDots)
+        {
+            if (earlierDots is not null)
+            {
+                return new Origin(actor, earlierDots);
+            }
+
+            var place = (uint)actor.GetHashCode() % Recent.Length;
+            return Recent[place] is { } known && known.Actor == actor ? known : Recent[place] = new Origin(actor, null);
+        }
+    }
 }

@@ -242,7 +242,7 @@ internal static class ElementCommands
                 .Select(pair =>
                     type switch
                     {
-                        CollectionType.SortedSet => new CollectionElement(pair[0]) { Score = new Element([], pair[1].Span).Score },
+                        CollectionType.SortedSet => new CollectionElement(pair[0]) { Score = Element.Of([], pair[1].Span).Score },
                         CollectionType.List => new CollectionElement(
                             Encoding.ASCII.GetBytes(Convert.ToHexStringLower(pair[0].Span)),
                             pair[1]

@@ -1,27 +1,47 @@
-using System.Collections.Immutable;
+using System.Collections;
+using Toystore.Core;
 
 namespace Toystore.Commands;
 
 /// <summary>The elements of a collection in one order, by rank: 0 for the first. Follows every change of the collection.</summary>
-internal sealed class ElementOrder
+internal sealed partial class ElementOrder : IElementIndex
 {
-    // A balanced tree that counts its nodes. As a builder that is never made immutable, it changes them in place.
-    private readonly ImmutableSortedSet<Element>.Builder _tree;
+    private const int BytesOfObjects = 128;
+    private const int BytesOfRank = 10;
 
-    public ElementOrder(IComparer<Element> comparer, IEnumerable<Element> elements) =>
-        _tree = ImmutableSortedSet.CreateRange(comparer, elements).ToBuilder();
+    private Node _root = new([], null);
+
+    public ElementOrder(IComparer<Element> comparer, Element[] elements)
+    {
+        Comparer = comparer;
+        Array.Sort(elements, comparer);
+        foreach (var element in elements)
+        {
+            Replace(null, element);
+        }
+    }
 
     /// <summary>The order.</summary>
-    public IComparer<Element> Comparer => _tree.KeyComparer;
+    public IComparer<Element> Comparer { get; }
 
     /// <summary>The number of elements.</summary>
-    public int Count => _tree.Count;
+    public int Count => _root.Count;
+
+    /// <inheritdoc/>
+    public long Memory => BytesOfObjects + ((long)Count * BytesOfRank);
 
     /// <summary>The element of a rank. Takes logarithmic time.</summary>
-    public Element this[int rank] => _tree[rank];
+    public Element this[int rank] => _root.LeafFrom(rank)[0];
 
     /// <summary>Returns the number of elements before one, which need not be in the collection. Takes logarithmic time.</summary>
-    public int RankOf(Element element) => _tree.IndexOf(element) is var rank && rank < 0 ? ~rank : rank;
+    public int RankOf(Element element) => _root.RankOf(new ElementProbe(element, Comparer));
+
+    /// <summary>Returns the element with a name; null if there is none. The order must be that of the names.</summary>
+    public Element? Find(ReadOnlySpan<byte> name)
+    {
+        Invariant.Require(Comparer == Element.ByName, "Only the order of names can find a name.");
+        return _root.Find(new NameProbe(name));
+    }
 
     /// <summary>
     /// Returns the number of elements at the beginning of which <paramref name="isBefore"/> holds; it must hold of no later one.
@@ -32,7 +52,7 @@ internal sealed class ElementOrder
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = isBefore(_tree[middle]) ? (middle + 1, high) : (low, middle);
+            (low, high) = isBefore(this[middle]) ? (middle + 1, high) : (low, middle);
         }
 
         return low;
@@ -41,15 +61,11 @@ internal sealed class ElementOrder
     /// <summary>Returns the elements from rank <paramref name="first"/> up to, but without, <paramref name="end"/>.</summary>
     public List<Element> Range(int first, int end)
     {
-        if (first == 0 && end == Count)
-        {
-            return [.. _tree];
-        }
-
         var range = new List<Element>(Math.Max(0, end - first));
-        for (var rank = first; rank < end; rank++)
+        for (var rank = first; rank < end; rank = first + range.Count)
         {
-            range.Add(_tree[rank]);
+            var leaf = _root.LeafFrom(rank);
+            range.AddRange(leaf[..Math.Min(leaf.Length, end - rank)]);
         }
 
         return range;
@@ -69,12 +85,19 @@ internal sealed class ElementOrder
     {
         if (before is not null)
         {
-            _tree.Remove(before);
+            _root.Remove(new ElementProbe(before, Comparer));
+            _root = _root.AsRoot();
         }
 
         if (after is not null)
         {
-            _tree.Add(after);
+            _root.Add(new ElementProbe(after, Comparer));
+            _root = _root.AsRoot();
         }
     }
+
+    /// <inheritdoc/>
+    public IEnumerator<Element> GetEnumerator() => _root.Elements.GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }

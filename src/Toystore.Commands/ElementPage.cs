@@ -96,7 +96,7 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
             throw NoCursor();
         }
 
-        var place = new Element(bytes.AsSpan(NameAt), bytes.AsSpan(ScoreAt, sizeof(double)));
+        var place = Element.Of(bytes.AsSpan(NameAt), bytes.AsSpan(ScoreAt, sizeof(double)));
         var (hash, first) = (BinaryPrimitives.ReadUInt64LittleEndian(bytes), order.RankOf(place));
         for (var rank = first; rank < order.Count && order.Comparer.Compare(Cut(order[rank]), place) == 0; rank++)
         {
@@ -111,7 +111,7 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
         static Element Cut(Element element) =>
             element.Name.Length <= NameBytesMax
                 ? element
-                : new(element.Name.Span[..NameBytesMax], element.Value.Span[..Math.Min(element.Value.Length, sizeof(double))]);
+                : Element.Of(element.Name.Span[..NameBytesMax], element.Value.Span[..Math.Min(element.Value.Length, sizeof(double))]);
     }
 
     private static CommandException NoCursor() => new($"ERR {ElementRules.NoCursor}");

@@ -204,7 +204,7 @@ internal sealed class GeoSearch
 
     private double DistanceOf(Element member) => _center!.Value.MetersTo(GeoPoint.Of(member)) / _unitMeters;
 
-    private Element Stored(Element member) => _storesDistance ? new Element(member.Name.Span, Element.ValueOf(DistanceOf(member))) : member;
+    private Element Stored(Element member) => _storesDistance ? Element.Of(member.Name.Span, Element.ValueOf(DistanceOf(member))) : member;
 
     private Reply Shown(Element member)
     {

@@ -17,7 +17,7 @@ internal abstract record MemberRange
         };
 
     /// <summary>Returns the number of members whose score is less than this one. Takes logarithmic time.</summary>
-    public static int CountBelow(ElementOrder order, double score) => order.RankOf(new Element([], Element.ValueOf(score)));
+    public static int CountBelow(ElementOrder order, double score) => order.RankOf(Element.Of([], Element.ValueOf(score)));
 
     /// <summary>Returns the rank of the first member in the range, and the rank after its last. Takes logarithmic time.</summary>
     public (int First, int End) RanksIn(ElementOrder order)
@@ -61,7 +61,7 @@ internal abstract record MemberRange
 
         // The next name after any is that name with a zero byte at its end.
         var isAfter = (bound[0] == '[') == isHigh;
-        var probe = new Element(isAfter ? [.. bound[1..], 0] : bound[1..], order[0].Value.Span);
+        var probe = Element.Of(isAfter ? [.. bound[1..], 0] : bound[1..], order[0].Value.Span);
 
         // Ranges of names are defined for equal scores. With other scores a search by halves is still right if the names are in order.
         return order[order.Count - 1].Score == probe.Score

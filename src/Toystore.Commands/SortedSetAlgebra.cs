@@ -160,7 +160,7 @@ internal static class SortedSetAlgebra
             .Where(member => query.Inputs.Skip(1).All(input => input.Find(member) is null))
             .Select(member => Scored(member, query.Inputs[0].ScoreOf(member)));
 
-    private static Element Scored(Element member, double score) => new(member.Name.Span, Element.ValueOf(score));
+    private static Element Scored(Element member, double score) => Element.Of(member.Name.Span, Element.ValueOf(score));
 
     /// <summary>A set or a sorted set, null for a key that does not exist, and the factor of its scores.</summary>
     private sealed record Input(Collection? Set, double Weight)

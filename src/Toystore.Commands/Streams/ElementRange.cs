@@ -21,7 +21,7 @@ internal readonly record struct ElementRange(ElementOrder Order, int First, int 
         var beyond = high.TrimEnd(byte.MaxValue).ToArray();
         beyond[^1]++;
         var order = collection.ByName;
-        return new ElementRange(order, order.RankOf(new Element(low, default)), order.RankOf(new Element(beyond, default)));
+        return new ElementRange(order, order.RankOf(Element.Of(low, default)), order.RankOf(Element.Of(beyond, default)));
     }
 
     /// <summary>Returns the elements one by one, each at logarithmic cost, from the first on or from the last.</summary>

@@ -9,7 +9,7 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
 {
     /// <summary>
     /// The order by group, consumer and ID. It is derived in memory, since a second stored element could disagree with the first after a
-    /// merge. All elements of other kinds are equal in it and come first, so that it holds at most one of them.
+    /// merge. Elements of other kinds come first.
     /// </summary>
     public static IComparer<Element> ByConsumer { get; } = Comparer<Element>.Create(Compare);
 
@@ -31,7 +31,10 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
 
     /// <summary>Returns the stored form, with a name that begins with the prefix of a group's pending entries.</summary>
     public Element ToElement(ReadOnlySpan<byte> prefix) =>
-        new([.. prefix, .. Id.Stored], [.. StoredBytes.Of(DeliveredAtMs), .. StoredBytes.Of(Deliveries), .. StoredBytes.Counted(Consumer)]);
+        Element.Of(
+            [.. prefix, .. Id.Stored],
+            [.. StoredBytes.Of(DeliveredAtMs), .. StoredBytes.Of(Deliveries), .. StoredBytes.Counted(Consumer)]
+        );
 
     /// <summary>Returns the milliseconds since the last delivery; 0 if a clock that is ahead has timed it.</summary>
     public long IdleMs(long nowMs) => nowMs - Math.Clamp(DeliveredAtMs, 0, nowMs);
@@ -47,7 +50,8 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
     private static int Compare(Element x, Element y)
     {
         var (isX, isY) = (x.Name.Span is [StoredBytes.Pending, ..], y.Name.Span is [StoredBytes.Pending, ..]);
-        return !isX || !isY ? isX.CompareTo(isY)
+        return isX != isY ? isX.CompareTo(isY)
+            : !isX ? Element.ByName.Compare(x, y)
             : GroupOf(x).SequenceCompareTo(GroupOf(y)) is not 0 and var byGroup ? byGroup
             : ConsumerOf(x).Span.SequenceCompareTo(ConsumerOf(y).Span) is not 0 and var byConsumer ? byConsumer
             : Element.ByName.Compare(x, y);

@@ -84,7 +84,7 @@ internal sealed class RawStream
                 StreamId.At(element.Value.Span, 0),
                 Math.Max(ConsumerGroup.Unknown, StoredBytes.NumberAt(element.Value.Span, StreamId.Bytes)),
                 [.. consumers[name].Select(static each => new GroupConsumer(Split(each).Tail, StoredBytes.NumberAt(each.Value.Span, 0)))],
-                [.. pending[name].Select(static each => PendingEntry.Of(new Element(each.Name.Span, each.Value.Span)))]
+                [.. pending[name].Select(static each => PendingEntry.Of(Element.Of(each.Name.Span, each.Value.Span)))]
             );
         return new StreamState(
             StreamId.Higher(_topId, StreamId.At(figures.Span, 0)),

@@ -100,12 +100,10 @@ internal readonly struct ElementRecords(Key collection)
         }
 
         var expiresAt = ExpiringFields.ExpiryOf(last);
-        return new Element(name, expiresAt is null ? value : value[..^sizeof(long)])
-        {
-            ExpiresAt = expiresAt,
-            Stamp = stamp,
-            Dot = last.Dot,
-            EarlierDots = earlier,
-        };
+        var element = Element.Of(name, expiresAt is null ? value : value[..^sizeof(long)], expiresAt);
+        element.Stamp = stamp;
+        element.Dot = last.Dot;
+        element.EarlierDots = earlier;
+        return element;
     }
 }

@@ -186,8 +186,8 @@ public sealed class StreamTests
                     [255, 255, 255, 255, 255, 255],
                 ]
             select cut < element.Name.Length
-                ? new Element([.. element.Name.Span[..cut], .. fill], element.Value.Span)
-                : new Element(element.Name.Span, [.. element.Value.Span[..(cut - element.Name.Length)], .. fill]);
+                ? Element.Of([.. element.Name.Span[..cut], .. fill], element.Value.Span)
+                : Element.Of(element.Name.Span, [.. element.Value.Span[..(cut - element.Name.Length)], .. fill]);
         string[] requests =
         [
             "xinfo stream s full",

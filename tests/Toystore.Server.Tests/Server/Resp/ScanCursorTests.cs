@@ -46,7 +46,7 @@ public sealed class ScanCursorTests : SingleNodeTests
         ulong PositionOf(string name) =>
             scan == "SCAN"
                 ? new ScanCursor(LeastLong).Of(Slot.Of((Key)name), StoreOrder.HashOf((Key)name)).Number
-                : new Element(((Key)name).Span, default).Cursor;
+                : Element.Of(((Key)name).Span, default).Cursor;
     }
 
     [Theory]
@@ -56,7 +56,7 @@ public sealed class ScanCursorTests : SingleNodeTests
         var twins = Twins(name =>
             scan == "SCAN"
                 ? default(ScanCursor).Of(Slot.Of(name), StoreOrder.HashOf(name))
-                : default(ScanCursor).Of(new Element(name.Span, default))
+                : default(ScanCursor).Of(Element.Of(name.Span, default))
         );
         await using var client = await FilledAsync(write, each, [.. Names, .. twins]);
         var pages = await PagesAsync(client, scan, from: 0, count: 1);

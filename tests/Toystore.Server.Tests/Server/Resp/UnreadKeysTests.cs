@@ -45,7 +45,7 @@ public sealed class UnreadKeysTests : IAsyncLifetime
     public async Task A_delete_removes_the_elements_of_a_collection_and_ends_a_string(string command)
     {
         await using var client = _server.Connect();
-        var field = new ElementRecords($"{_tag}hash").KeyOf(new Element("field"u8, default));
+        var field = new ElementRecords($"{_tag}hash").KeyOf(Element.Of("field"u8, default));
         Assert.Equal(ValueKind.Element, (await LastWriteAsync(field)).Kind);
         Assert.Equal(":2", await client.AskAsync($"{command} {_tag}hash {_tag}string"));
         Assert.Equal(ValueKind.Tombstone, (await LastWriteAsync(field)).Kind);

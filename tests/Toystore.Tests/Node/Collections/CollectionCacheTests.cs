@@ -49,7 +49,7 @@ public sealed class CollectionCacheTests
 
         for (var name = 0; name < arrivals; name++)
         {
-            _cache.NoteArrival(cached.Records.KeyOf(new Element(BitConverter.GetBytes(name), default)));
+            _cache.NoteArrival(cached.Records.KeyOf(Element.Of(BitConverter.GetBytes(name), default)));
         }
 
         Assert.Equal(stays, _cache.Find("queue") is not null);

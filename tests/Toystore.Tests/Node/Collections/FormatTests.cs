@@ -29,7 +29,7 @@ public sealed class FormatTests
         for (var number = 0; slots.Count < Slot.Count; number++)
         {
             Key key = $"key{number}";
-            var record = new ElementRecords(key).KeyOf(new Element("{name}"u8, default));
+            var record = new ElementRecords(key).KeyOf(Element.Of("{name}"u8, default));
             Assert.True(Slot.Of(record) == Slot.Of(key) && ElementKeys.TryGetCollection(record, out var found) && found == key);
             slots.Add(Slot.Of(key));
         }
@@ -39,7 +39,7 @@ public sealed class FormatTests
     public void The_longest_name_in_the_longest_key_has_a_record() =>
         Assert.All([512, 513, 100_000], length =>
             Assert.InRange(
-                new ElementRecords(new string('k', ElementRules.KeyBytesMax)).KeyOf(new Element(new byte[length], default)).Length,
+                new ElementRecords(new string('k', ElementRules.KeyBytesMax)).KeyOf(Element.Of(new byte[length], default)).Length,
                 1,
                 Key.BytesMax
             )

@@ -46,7 +46,7 @@ public sealed class LoadingTests
                 await cluster.AskAsync(0, "sadd {t} a");
                 await cluster.PassAsync(10);
                 var (first, other) = (cluster.Nodes[owners[0]], cluster.Nodes[owners[1]]);
-                var place = StoreKey.Data(new ElementRecords("{t}").KeyOf(new Element("a"u8, default)));
+                var place = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("a"u8, default)));
                 var stored = await first.Store.Kept.GetAsync(place, CancellationToken.None);
                 Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
                 var arrival = new PeerRequest.Store(Added.Key, element, Durability.Os, TellHigher: false, Completes: false);
@@ -147,7 +147,7 @@ public sealed class LoadingTests
                 await cluster.AskAsync(0, "hset {t} a 1 b 2");
                 await cluster.StopAsync(owners[0]);
                 await cluster.StartAsync(owners[0]);
-                await cluster.Nodes[owners[0]].Store.CorruptAsync(new ElementRecords("{t}").KeyOf(new Element("a"u8, default)));
+                await cluster.Nodes[owners[0]].Store.CorruptAsync(new ElementRecords("{t}").KeyOf(Element.Of("a"u8, default)));
                 await cluster.PassAsync(10);
                 Assert.Equal("[a=1 b=2]", await cluster.AskAsync(owners[0], "hgetall {t}"));
             }

@@ -142,7 +142,7 @@ public sealed class RoutingTests
             async (cluster, _) =>
             {
                 await cluster.AskAsync(0, "sadd {t} a");
-                var record = new ElementRecords("{t}").KeyOf(new Element("a"u8, default));
+                var record = new ElementRecords("{t}").KeyOf(Element.Of("a"u8, default));
                 Assert.IsType<ReadOutcome.Invalid>(await cluster[0].GetAsync(record));
                 Assert.IsType<WriteOutcome.Invalid>(await cluster[0].DeleteAsync(record));
                 Assert.Equal(Errors.ReservedKey, await cluster.Nodes[0].Engine.Commands.RunAsync(Words.Of("del", record)));

@@ -10,7 +10,7 @@ namespace Toystore.Tests.Node.Collections;
 internal static class ThreeOwners
 {
     /// <summary>The place of the member <c>b</c> of the set <c>{t}</c>.</summary>
-    public static readonly StoreKey Added = StoreKey.Data(new ElementRecords("{t}").KeyOf(new Element("b"u8, default)));
+    public static readonly StoreKey Added = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("b"u8, default)));
 
     /// <summary>Runs a scenario, which is given the owners of that slot in their order.</summary>
     public static void Run(Func<TestCluster, int[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);

@@ -57,19 +57,22 @@ public sealed class LongWorkTests
     public void Sorting_a_large_collection_outlasts_the_timeout_and_holds_up_only_its_key_and_its_client() =>
         Run(async cluster =>
         {
-            await FillAsync(cluster, "rpush");
+            await cluster.AskAsync(
+                0,
+                $"zadd {{t}} {string.Join(' ', Enumerable.Range(0, Large).Select(static rank => $"{rank} m{rank}"))}"
+            );
             await cluster.StopAsync(0);
             await cluster.StartAsync(0);
             _holdsAside = true;
             var client = new ClientState();
-            var (pop, behind) = (RunAsync(cluster, client, "lpop {t}"), RunAsync(cluster, client, "incr {t}n"));
-            var second = RunAsync(cluster, new ClientState(), "lpop {t}");
+            var (rank, behind) = (RunAsync(cluster, client, "zrank {t} m0"), RunAsync(cluster, client, "incr {t}n"));
+            var second = RunAsync(cluster, new ClientState(), "zrank {t} m1");
             await cluster.PassAsync(20_000);
             Assert.Equal("1", await RunAsync(cluster, new ClientState(), "incr {t}n"));
             Assert.IsType<WriteOutcome.Done>(await cluster[0].UpdateAsync("{t}n", new Update.Add(1)));
-            Assert.False(pop.IsCompleted || behind.IsCompleted || second.IsCompleted);
+            Assert.False(rank.IsCompleted || behind.IsCompleted || second.IsCompleted);
             Assert.Single(_aside)();
-            Assert.Equal(("0", "3", "1"), (await pop, await behind, await second));
+            Assert.Equal(("0", "3", "1"), (await rank, await behind, await second));
         });
 
     [Theory]
