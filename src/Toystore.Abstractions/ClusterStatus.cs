@@ -42,7 +42,19 @@ public sealed record ClusterStatus(
     /// <summary>Configuration problems with their remedies; null if there are none. They do not affect <see cref="Healthy"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>The databases and prefixes that are marked as caches; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CacheStatus>? Caches { get; init; }
 }
+
+/// <summary>A database or prefix whose least recently used keys are evicted. The figures are of the whole cluster.</summary>
+/// <param name="Database">The database of the keys.</param>
+/// <param name="Prefix">The beginning of their names; empty for the whole database.</param>
+/// <param name="Bytes">The estimated size of one copy of the keys, about a second ago.</param>
+/// <param name="BytesMax">The size beyond which keys are evicted.</param>
+/// <param name="Evicted">The number of keys that were evicted. It is not stored, so it may fall when nodes restart.</param>
+public sealed record CacheStatus(int Database, string Prefix, long Bytes, long BytesMax, long Evicted);
 
 /// <summary>
 /// The next level of the cluster, and the members that are ready for it. Until <c>toystore cluster upgrade --finish</c> every member can go

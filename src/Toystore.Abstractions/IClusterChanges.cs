@@ -51,10 +51,12 @@ public sealed record ChangeOrder(IReadOnlyList<ClusterChange> Changes)
 /// the copies of a member: another member, or a node that joins with this change and has the properties of <c>join</c>), <c>weight</c>
 /// (<see cref="Weight"/>), <c>zone</c> (<see cref="Zone"/>), <c>address</c> (<see cref="Peer"/>, <see cref="Http"/>, <see cref="Redis"/>),
 /// <c>set</c> (the cluster's <see cref="Setting"/> gets <see cref="Value"/>: alone and without a node),
+/// <c>cache</c> (the keys of <see cref="Database"/> and <see cref="Prefix"/> become a cache of <see cref="BytesMax"/>, beyond which they
+/// are evicted) and <c>uncache</c> (that mark is removed), each alone and without a node,
 /// <c>level</c> (the cluster is raised to <see cref="Level"/>, or certainly stays there: alone and without a node) or <c>cancel</c> (undoes
 /// the last change that is still in progress: only to be planned, alone and without a node; then order the
 /// <see cref="ChangeReport.Changes"/> that the plan names).</param>
-/// <param name="Node">The id of the node to change, like <c>n2</c>; null for <c>cancel</c>, <c>level</c> and <c>set</c> only.</param>
+/// <param name="Node">The id of the node to change, like <c>n2</c>; null for a change of the whole cluster.</param>
 public sealed record ClusterChange(string What, string? Node = null)
 {
     /// <summary>The id of the node that takes over, for <c>replace</c>.</summary>
@@ -91,6 +93,18 @@ public sealed record ClusterChange(string What, string? Node = null)
     /// <summary>The setting's new value: <c>all</c> or <c>slot</c> for the order, and otherwise <c>merge</c> or <c>refuse</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Value { get; init; }
+
+    /// <summary>The database of a cache, from 0 to 15. Null means 0 if there is a <see cref="Prefix"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Database { get; init; }
+
+    /// <summary>The beginning of the keys of a cache; null for the whole <see cref="Database"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Prefix { get; init; }
+
+    /// <summary>The size of a cache in bytes, at least 64 KiB. It counts one copy of each key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? BytesMax { get; init; }
 }
 
 /// <summary>The outcome of an order.</summary>

@@ -18,6 +18,7 @@ internal static class KeyEvents
         z zinterstore zunionstore zdiffstore zrangestore geosearchstore georadiusstore
         t xadd xdel xtrim xsetid xgroup-create xgroup-setid xgroup-destroy xgroup-createconsumer xgroup-delconsumer
         x expired
+        e evicted
         """;
 
     private static readonly FrozenDictionary<string, char> Classes = (
@@ -51,10 +52,10 @@ internal static class KeyEvents
                 Add(rule.NameOf(changed with { IsFirst = false }));
             }
 
-            // A key that is gone was emptied by the command, has moved, or was deleted in the place of being written.
-            var hasMoved = name is "rename_from" or "move_from";
-            Add(!isGone || hasMoved || (changed.HasLostElements && name != "del") ? name : null);
-            Add(isGone ? (hasMoved || name is null ? null : "del") : SecondOf(rule, name, changed));
+            // A key that is gone was emptied by the command, has moved, was evicted, or was deleted in the place of being written.
+            var replacesDel = name is "rename_from" or "move_from" or "evicted";
+            Add(!isGone || replacesDel || (changed.HasLostElements && name != "del") ? name : null);
+            Add(isGone ? (replacesDel || name is null ? null : "del") : SecondOf(rule, name, changed));
 
             void Add(string? each) => events.AddRange(each is null ? [] : [new Change.Event(key.Key, each)]);
         }

@@ -35,6 +35,9 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.drop key</c>: <c>DEL</c> of a collection. Any other key stays as it is.</summary>
     public const string Drop = "toy.drop";
 
+    /// <summary>The command <c>toy.evict key</c>: <c>DEL</c> of a key in a cache, announced as <c>evicted</c>. Needs a majority.</summary>
+    public const string Evict = "toy.evict";
+
     /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as a step.</summary>
     public const string Take = "toy.take";
 
@@ -67,6 +70,7 @@ internal static class NodeCommands
                         Merges(Drop, 2, static (keys, request) =>
                             Reply.Of(request.Key(1) is var key && keys.TypeOf(key) > KeyType.String && keys.Delete(key))
                         ),
+                        Atomic(Evict, 2, static (keys, request) => Reply.Of(keys.Delete(request.Key(1)))).Announces("evicted"),
                         Atomic(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),

@@ -7,6 +7,13 @@ namespace Toystore.Core.Placement;
 /// <param name="WithoutMajority">The treatment of Redis commands whose keys have no reachable majority.</param>
 public readonly record struct ClusterSettings(CommandOrder Order, WithoutMajority WithoutMajority)
 {
+    /// <summary>The databases and prefixes whose keys may be evicted.</summary>
+    internal CacheMarks Caches
+    {
+        get => field ?? CacheMarks.None;
+        init => field = value.IsEmpty ? null : value; // so that settings without caches equal the default
+    }
+
     /// <summary>True if each setting has one of its defined values.</summary>
     internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority);
 }

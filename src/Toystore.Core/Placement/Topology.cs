@@ -121,6 +121,8 @@ public sealed class Topology
     /// <summary>The number that <see cref="SinceOf(NodeId)"/> returns, for each member in order.</summary>
     internal ReadOnlySpan<ulong> MembersSince => _membersSince;
 
+    private Epoch NextEpoch => new(Epoch.Lineage, Epoch.Number + 1);
+
     /// <summary>
     /// Creates the first document of a cluster: number 1 of a lineage that follows from the cluster's id, with owners from
     /// <see cref="Allocator"/>. The same arguments, in any order, give the same document everywhere.
@@ -177,49 +179,22 @@ public sealed class Topology
     /// <exception cref="ArgumentException">The lineage or the number is 0.</exception>
     public Topology At(Epoch epoch) =>
         epoch is { Lineage: not 0, Number: not 0 }
-            ? With(epoch, _members, _membersSince, _former, Policies, Placements)
+            ? Copy(epoch)
             : throw new ArgumentException("A document has a lineage and a number.", nameof(epoch));
 
     /// <summary>Returns the same document for a cluster that is founded at a level.</summary>
     /// <exception cref="ArgumentException">This is not the first document of a cluster, or the release does not know the level.</exception>
     public Topology FoundedAt(int level) =>
         Epoch.Number == 1 && level is >= ClusterLevel.First and <= ClusterLevel.Newest
-            ? FromParts(
-                ClusterId,
-                level == ClusterLevel.First ? ClusterLevel.Unraised : new ClusterLevel(level, 1),
-                Epoch,
-                Quorums,
-                _members,
-                _membersSince,
-                _former,
-                Policies.Rules.ToArray(),
-                Placements,
-                Access,
-                Settings
-            )!
+            ? Copy(Epoch, level: level == ClusterLevel.First ? ClusterLevel.Unraised : new ClusterLevel(level, 1))
             : throw new ArgumentException("A cluster is founded by its first document, at a level that the release knows.", nameof(level));
 
     /// <summary>Returns the next document, which raises the cluster to a level.</summary>
     /// <exception cref="ArgumentException">The cluster has reached the level already, or this release does not know it.</exception>
-    public Topology RaisedTo(int level)
-    {
-        var next = new Epoch(Epoch.Lineage, Epoch.Number + 1);
-        return level > Level.Number && level <= ClusterLevel.Newest
-            ? FromParts(
-                ClusterId,
-                new ClusterLevel(level, next.Number),
-                next,
-                Quorums,
-                _members,
-                _membersSince,
-                _former,
-                Policies.Rules.ToArray(),
-                Placements,
-                Access,
-                Settings
-            )!
+    public Topology RaisedTo(int level) =>
+        level > Level.Number && level <= ClusterLevel.Newest
+            ? Copy(NextEpoch, level: new ClusterLevel(level, NextEpoch.Number))
             : throw new ArgumentException("A cluster is raised to a later level that the release knows.", nameof(level));
-    }
 
     /// <summary>Returns the policy for the reads and writes of a key, which for a counter is that the last write wins.</summary>
     public ConflictPolicy PolicyFor(Key key) =>
@@ -308,14 +283,14 @@ public sealed class Topology
     public Topology? Advance(MoveFacts facts, MoveLimits limits) => new Progress(this, facts, limits).Make();
 
     /// <summary>Returns the same document under the next number.</summary>
-    public Topology Next() => With(new Epoch(Epoch.Lineage, Epoch.Number + 1), _members, _membersSince, _former, Policies, Placements);
+    public Topology Next() => Copy(NextEpoch);
 
     /// <summary>Returns the same document under the next number of a new lineage, as an operator forces it.</summary>
     /// <exception cref="ArgumentException">The lineage is 0, or the present one.</exception>
     public Topology Forced(ulong lineage) =>
         lineage == 0 || lineage == Epoch.Lineage
             ? throw new ArgumentException("A forced document begins a new lineage.", nameof(lineage))
-            : With(new Epoch(lineage, Epoch.Number + 1), _members, _membersSince, _former, Policies, Placements);
+            : Copy(new Epoch(lineage, Epoch.Number + 1));
 
     /// <summary>
     /// Returns the next document, with the settings of <paramref name="other"/> that move nothing: R and W, conflict policies, and the
@@ -340,19 +315,7 @@ public sealed class Topology
                 }
             ),
         ];
-        return FromParts(
-            ClusterId,
-            Level,
-            new Epoch(Epoch.Lineage, Epoch.Number + 1),
-            other.Quorums,
-            members,
-            _membersSince,
-            _former,
-            other.Policies.Rules.ToArray(),
-            Placements,
-            Access,
-            Settings
-        ) ?? throw new InvariantException("the settings of a valid document are valid");
+        return Copy(NextEpoch, quorums: other.Quorums, members: members, policies: other.Policies);
     }
 
     /// <inheritdoc/>
@@ -410,41 +373,13 @@ public sealed class Topology
         FormerMember[] former,
         ConflictPolicies policies,
         Placements placements
-    ) =>
-        FromParts(ClusterId, Level, epoch, Quorums, members, membersSince, former, policies.Rules.ToArray(), placements, Access, Settings)
-        ?? throw new InvariantException("what a change makes of a document is a valid document");
+    ) => Copy(epoch, members: members, membersSince: membersSince, former: former, policies: policies, placements: placements);
 
     /// <summary>Returns the next document, with other users. The cluster must be at <see cref="ClusterLevel.OfAccess"/>.</summary>
-    internal Topology With(AccessSection access) =>
-        FromParts(
-            ClusterId,
-            Level,
-            new Epoch(Epoch.Lineage, Epoch.Number + 1),
-            Quorums,
-            _members,
-            _membersSince,
-            _former,
-            Policies.Rules.ToArray(),
-            Placements,
-            access,
-            Settings
-        ) ?? throw new InvariantException("users are added at their level");
+    internal Topology With(AccessSection access) => Copy(NextEpoch, access: access);
 
     /// <summary>Returns the same document with other settings. The cluster must be at <see cref="ClusterLevel.OfOneOrder"/>.</summary>
-    internal Topology With(ClusterSettings settings) =>
-        FromParts(
-            ClusterId,
-            Level,
-            Epoch,
-            Quorums,
-            _members,
-            _membersSince,
-            _former,
-            Policies.Rules.ToArray(),
-            Placements,
-            Access,
-            settings
-        ) ?? throw new InvariantException("settings are changed at their level");
+    internal Topology With(ClusterSettings settings) => Copy(Epoch, settings: settings);
 
     /// <summary>Returns the lineage that a cluster begins with.</summary>
     internal static ulong FirstLineage(ClusterId cluster)
@@ -482,6 +417,33 @@ public sealed class Topology
 
         return presentCount > 0 && since.Length == members.Length && former.Length <= FormerMax + MembersMax;
     }
+
+    // Returns this document with the given parts replaced. The result must be valid.
+    private Topology Copy(
+        Epoch epoch,
+        ClusterLevel? level = null,
+        Quorums? quorums = null,
+        Member[]? members = null,
+        ulong[]? membersSince = null,
+        FormerMember[]? former = null,
+        ConflictPolicies? policies = null,
+        Placements? placements = null,
+        AccessSection? access = null,
+        ClusterSettings? settings = null
+    ) =>
+        FromParts(
+            ClusterId,
+            level ?? Level,
+            epoch,
+            quorums ?? Quorums,
+            members ?? _members,
+            membersSince ?? _membersSince,
+            former ?? _former,
+            (policies ?? Policies).Rules.ToArray(),
+            placements ?? Placements,
+            access ?? Access,
+            settings ?? Settings
+        ) ?? throw new InvariantException("a change of a valid document gives a valid document");
 
     private int PositionOf(NodeId member)
     {

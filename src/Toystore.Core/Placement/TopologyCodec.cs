@@ -14,7 +14,9 @@ namespace Toystore.Core.Placement;
 /// <code>
 /// 1           version
 /// 1 v         level, and since which document: from version 3 on
-/// 1 1         order, without-majority: from level 7 on
+/// 1 1         order, without-majority (+ 128 if caches follow): from level 7 on
+/// v           caches, ascending by database and prefix, each:
+///   1 v … 8     database, length of the prefix, prefix, size
 /// 16          cluster id (big-endian, as it is written)
 /// 8 8         epoch: lineage, number
 /// 1 1 1       N, R, W
@@ -44,6 +46,7 @@ public static class TopologyCodec
     private const byte WithLevel = 3;
     private const byte WithAccess = 4;
     private const byte Named = 128;
+    private const byte WithCaches = 128;
 
     /// <summary>Returns the canonical encoding.</summary>
     public static byte[] Encode(Topology topology)
@@ -53,8 +56,7 @@ public static class TopologyCodec
         WriteLevel(writer, topology.Level, hasAccess: topology.Access.Key is not null);
         if (topology.Level.Number >= ClusterLevel.OfOneOrder)
         {
-            writer.U8((byte)topology.Settings.Order);
-            writer.U8((byte)topology.Settings.WithoutMajority);
+            WriteSettings(writer, topology.Settings);
         }
 
         Span<byte> cluster = stackalloc byte[16];
@@ -87,10 +89,7 @@ public static class TopologyCodec
 
         var reader = new ByteReader(bytes);
         var level = ReadLevel(ref reader);
-        var settings =
-            level.Number >= ClusterLevel.OfOneOrder
-                ? new ClusterSettings((CommandOrder)reader.U8(), (WithoutMajority)reader.U8())
-                : default;
+        var settings = level.Number >= ClusterLevel.OfOneOrder ? ReadSettings(ref reader) : default;
         var cluster = reader.Take(16);
         var epoch = new Epoch(reader.U64(), reader.U64());
         var quorums = new Quorums(reader.U8(), reader.U8(), reader.U8());
@@ -123,6 +122,26 @@ public static class TopologyCodec
         // Bytes that are a second way to write the same document are found here, once and for all.
         topology = read is not null && Encode(read).AsSpan().SequenceEqual(bytes) ? read : null;
         return topology is not null;
+    }
+
+    private static void WriteSettings(ByteWriter writer, ClusterSettings settings)
+    {
+        writer.U8((byte)settings.Order);
+        writer.U8((byte)((int)settings.WithoutMajority | (settings.Caches.IsEmpty ? 0 : WithCaches)));
+        if (!settings.Caches.IsEmpty)
+        {
+            settings.Caches.Write(writer);
+        }
+    }
+
+    private static ClusterSettings ReadSettings(ref ByteReader reader)
+    {
+        var order = (CommandOrder)reader.U8();
+        var bits = reader.U8();
+        return new ClusterSettings(order, (WithoutMajority)(bits & ~WithCaches))
+        {
+            Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
+        };
     }
 
     private static void WriteLevel(ByteWriter writer, ClusterLevel level, bool hasAccess)
