@@ -23,8 +23,20 @@ internal struct SlotTally(WriteQuorum quorum)
     public readonly bool IsPending => _quorum.State == WriteState.Pending;
 
     /// <summary>The refusal that explains a failure best; <see cref="VoteVerdict.Unsure"/> if no owner has refused.</summary>
-    public readonly VoteVerdict Reason =>
-        (VoteVerdict)BitOperations.TrailingZeroCount((_verdicts & ~BitOf(VoteVerdict.Yes)) | BitOf(VoteVerdict.Unsure));
+    /// <remarks>An owner that is busy or on another topology will soon count again, so a refill at a third one is not the reason.</remarks>
+    public readonly VoteVerdict Reason
+    {
+        get
+        {
+            var refusals = _verdicts & ~BitOf(VoteVerdict.Yes);
+            if (Has(VoteVerdict.Busy) || Has(VoteVerdict.Overtaken))
+            {
+                refusals &= ~BitOf(VoteVerdict.Refilling);
+            }
+
+            return (VoteVerdict)BitOperations.TrailingZeroCount(refusals | BitOf(VoteVerdict.Unsure));
+        }
+    }
 
     /// <summary>True if some owner has given this verdict.</summary>
     public readonly bool Has(VoteVerdict verdict) => (_verdicts & BitOf(verdict)) != 0;

@@ -275,14 +275,15 @@ internal sealed partial class VoteLog(
         : question.Vote.Open!.Lowest <= marks.Mark ? SlotAnswer.Of(VoteVerdict.TooLow)
         : null;
 
-    // A vote that is on the disk and is not cast may be found by the next process.
+    // A vote that is on the disk and is not cast may be found by the next process, so this is no refusal. A recovery concludes
+    // nothing from a refusal, though, and has to learn that it has met a rival. Otherwise its jobs would fall back.
     private VoteVerdict Cast(PeerRequest.Votes request, int index, Record record)
     {
         var (slot, vote) = (request.Each[index].Slot, request.Each[index].Vote);
         var entry = EntryOf(slot);
         if (!cluster.IsSince(slot, vote.Ballot.Since) || !entry.Acceptor.TryVote(vote, _fence))
         {
-            return VoteVerdict.Unsure;
+            return request.Each[index].Options.HasFlag(VoteOptions.IsRecovered) ? VoteVerdict.Outvoted : VoteVerdict.Unsure;
         }
 
         (entry.Leader, _highest) = (request.Leader, Math.Max(_highest, vote.Ballot.Number));

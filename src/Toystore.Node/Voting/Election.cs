@@ -177,20 +177,19 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     private void Conclude(SlotCalls calls, Candidate slot)
     {
         var owners = cluster.Ring.Owners(slot.Slot);
-        var (found, promises, reason) = (default(SlotVote), 0, VoteVerdict.Unreachable);
+        var (found, promises) = (default(SlotVote), 0);
+        var tally = new SlotTally(VotingParts.VotesNeeded(cluster, slot.Slot).Begin());
         for (var position = 0; position < owners.Length; position++)
         {
+            tally.Add(position, calls[slot.FirstCall + position]?.Verdict);
             switch (calls[slot.FirstCall + position])
             {
                 case { Verdict: VoteVerdict.Yes } answer:
                     (found, promises) = (SlotVote.Later(found, answer.Vote), promises + 1);
                     break;
                 case { Verdict: VoteVerdict.Led } answer:
-                    (slot.Rival, slot.Via, reason) = (answer.Leader, owners[position], VoteVerdict.Outvoted);
+                    (slot.Rival, slot.Via) = (answer.Leader, owners[position]);
                     slot.Released = answer.Leader == cluster.Self ? cluster.Self : slot.Released;
-                    break;
-                case { } answer:
-                    reason = answer.Verdict < reason ? answer.Verdict : reason;
                     break;
                 default:
                     break;
@@ -210,9 +209,9 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
                 parts.Events.NoteTakeover(slot.Slot, leader);
             }
         }
-        else if (reason != VoteVerdict.Outvoted)
+        else if (!tally.Has(VoteVerdict.Outvoted) && !tally.Has(VoteVerdict.Led))
         {
-            slot.Claim = VotingParts.RefusalOf(reason);
+            slot.Claim = VotingParts.RefusalOf(tally.Reason);
         }
     }
 

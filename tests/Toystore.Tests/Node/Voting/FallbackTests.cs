@@ -1,5 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Voting;
+using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
@@ -281,6 +283,87 @@ public sealed class FallbackTests
             Assert.Equal(("nil", 0L), (await cluster.CallAsync(0, $"get {other}"), FallbacksOf(cluster)));
             Assert.IsType<ElementWriteOutcome.Done>(await cluster[0].RemoveElementsAsync(key, ["a"u8.ToArray()]));
         });
+
+    [Fact]
+    public void A_rival_that_overtakes_a_recovery_causes_no_fallback() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                var reply = await WithRivalAsync(cluster, () => cluster.CallAsync(1, $"sadd {key} a"));
+                Assert.Equal(("1", 0L), (reply, FallbacksOf(cluster)));
+            }
+        );
+
+    [Fact]
+    public void A_conditional_write_that_a_rival_overtakes_is_not_refused_for_lack_of_owners() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                await cluster.CallAsync(1, $"incr {key}");
+                await cluster.PassAsync(1000);
+                var unchanged = new WriteOptions
+                {
+                    Precondition = new Precondition.Unchanged(TestCluster.ContextOf(await cluster[1].GetAsync(key))),
+                };
+                Assert.IsType<WriteOutcome.Done>(
+                    await WithRivalAsync(cluster, async () => await cluster[1].PutAsync(key, TestCluster.Value("2"), unchanged))
+                );
+            }
+        );
+
+    [Fact]
+    public void A_busy_owner_causes_no_fallback_while_another_is_being_refilled() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                await cluster.PassAsync(15_000);
+                cluster.Crash(3);
+                cluster.Lose(3, VoteKind.Copy, 1, 2);
+                await cluster.StartWithAsync(3, disk: null);
+                await cluster.PassAsync(1000);
+                cluster.Link(1, 2).Rule = static request => request is PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
+                var adding = cluster.CallAsync(1, $"sadd {key} a");
+                await cluster.PassAsync(100);
+                Assert.False(adding.IsCompleted);
+                cluster.Heal();
+                Assert.Equal(("1", 0L), (await adding, FallbacksOf(cluster)));
+            }
+        );
+
+    // Has nodes 2 and 3 promise a higher ballot while their disks write node 1's next proposal.
+    private static async Task<T> WithRivalAsync<T>(TestCluster cluster, Func<Task<T>> request)
+    {
+        var (owners, rival) = (cluster.Nodes[2..4], cluster.Nodes[0]);
+        cluster.Delay(1, HoldWorld.IsProposal, 20, 2, 3);
+        var running = request();
+        await cluster.PassAsync(10);
+        owners.ForEach(static owner => owner.Store.HoldWrites());
+        await cluster.PassAsync(20);
+
+        var sent = cluster.Fabric.Sent.FindLast(static each =>
+            each.Request is PeerRequest.Votes { Kind: VoteKind.Propose, Each.Length: 1 }
+        );
+        var proposed = ((PeerRequest.Votes)sent.Request).Each[0];
+        var higher = new SlotVote(proposed.Vote.Ballot with { Number = proposed.Vote.Ballot.Number + 1 }, 0, null);
+        var promise = new PeerRequest.Votes(
+            VoteKind.Promise,
+            rival.Id,
+            [new SlotQuestion(proposed.Slot, higher) { Released = cluster.Nodes[1].Id }]
+        );
+        var deadline = Deadline.After(TimeSpan.FromSeconds(2), rival.Clock);
+        var promising = owners.ConvertAll(owner =>
+            rival.Network.CallAsync(owner.Id, sent.Epoch, promise, deadline, CancellationToken.None).AsTask()
+        );
+        await cluster.PassAsync(10);
+        Assert.False(running.IsCompleted);
+        owners.ForEach(static owner => owner.Store.ReleaseWrites());
+        foreach (var answer in promising)
+        {
+            Assert.Equal(VoteVerdict.Yes, Assert.IsType<PeerReply.Votes>(await answer).Each[0].Verdict);
+        }
+
+        return await running;
+    }
 
     private static long FallbacksOf(TestCluster cluster) => cluster.Nodes.Sum(static node => node.Engine.Counters.Fallbacks);
 
