@@ -10,20 +10,40 @@ internal sealed class RecoveryPlans(Func<Slot, SlotLead?> leadOf)
 {
     private readonly Dictionary<(ulong Name, ProposedSlot[] Slots), SlotLead[]?> _plans = [];
 
-    /// <summary>Returns the result of <see cref="SlotLead.PlanRecovery"/>.</summary>
+    /// <summary>Returns the result of <see cref="SlotLead.PlanRecovery"/>, and ends those of its leads that are outdated.</summary>
     public SlotLead[]? Of(SlotLead lead)
     {
         var slots = lead.SlotsToRecover;
         if (slots.Length == 0 || leadOf(lead.Slot) != lead)
         {
-            return lead.PlanRecovery(leadOf);
+            return Plan(lead);
         }
 
         var proposal = (lead.Found!.Value.Open!.Name, slots);
         if (!_plans.TryGetValue(proposal, out var plan))
         {
-            plan = lead.PlanRecovery(leadOf);
+            plan = Plan(lead);
             _plans[proposal] = plan;
+        }
+
+        return plan;
+    }
+
+    // One slot's vote may be that of a later recovery, which has outbid this node in another slot. A new vote must not name the lower
+    // ballot there: the next leader would then trust promises from before that recovery, and could void half of what it has chosen.
+    private SlotLead[]? Plan(SlotLead lead)
+    {
+        var plan = lead.PlanRecovery(leadOf);
+        if (plan is { Length: > 1 })
+        {
+            var planned = plan.ToDictionary(static each => each.Slot);
+            foreach (var (slot, proposedUnder) in plan.Select(static each => each.SlotsToRecover).Distinct().SelectMany(static all => all))
+            {
+                if (planned.TryGetValue(slot, out var other) && other.Ballot < proposedUnder)
+                {
+                    other.End();
+                }
+            }
         }
 
         return plan;

@@ -102,8 +102,11 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
         : latest.Open?.Name != name && latest.Ballot <= proposedUnder ? ProposalFate.NeverChosen
         : ProposalFate.Unknown;
 
-    /// <summary>Begins the next proposal. Returns false if one is under way, or the ballot has ended.</summary>
-    public bool TryPropose()
+    /// <summary>
+    /// Begins the next proposal. Returns false if one is under way or the ballot has ended, and for a recovery if another thread has
+    /// recovered the slot since it was planned.
+    /// </summary>
+    public bool TryPropose(bool isRecovery = false)
     {
         if (Interlocked.Exchange(ref _isProposing, 1) == 1)
         {
@@ -111,7 +114,7 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
         }
 
         // In this order, so that a lender that ends the ballot and then finds it idle has not missed a proposal (rule 7).
-        if (HasEnded)
+        if (HasEnded || (isRecovery && IsRecovered))
         {
             Withdraw();
             return false;

@@ -79,7 +79,7 @@ internal sealed partial class Proposer(
             begun < proposal.Parts.Count
             && proposal.Parts[begun].Lead is var lead
             && IsCurrent(lead)
-            && (!proposal.IsVoted || lead.TryPropose())
+            && (!proposal.IsVoted || lead.TryPropose(proposal.IsRecovery))
         )
         {
             begun++;
@@ -316,7 +316,9 @@ internal sealed partial class Proposer(
                 return true;
             case ProposalStep.Recover:
                 Abandon(calls, proposal, tally, held);
-                _ = SettleAsync(proposal, RefusalOf(tally));
+
+                // If a recovery shows that the proposal is void, it also shows that the owners are within reach.
+                _ = SettleAsync(proposal, tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure ? null : RefusalOf(tally));
                 return true;
             default:
                 throw new UnreachableException();

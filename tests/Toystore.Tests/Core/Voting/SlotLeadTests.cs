@@ -76,6 +76,27 @@ public sealed class SlotLeadTests
         Assert.False(lead.TryPropose());
     }
 
+    [Fact]
+    public void A_ballot_has_only_one_recovery()
+    {
+        var lead = new SlotLead(A, Ballot(6), Open(5, P));
+        Assert.True(lead.TryPropose(isRecovery: true));
+        lead.Finish(P);
+        Assert.False(lead.TryPropose(isRecovery: true));
+        Assert.Equal((true, 2UL), (lead.TryPropose(), lead.Number));
+    }
+
+    [Theory]
+    [InlineData(6, false)]
+    [InlineData(9, true)]
+    public void A_recovery_uses_no_ballot_that_an_earlier_recovery_has_outbid(ulong ballotOfA, bool begins)
+    {
+        var ofA = new SlotLead(A, Ballot(ballotOfA), Open(5, P, Both));
+        var ofB = new SlotLead(B, Ballot(9), Open(8, P, [new(A, Ballot(8)), new(B, Ballot(8))]));
+        var plan = new RecoveryPlans(slot => slot == A ? ofA : ofB).Of(ofA)!;
+        Assert.Equal([begins, true], plan.Select(static lead => lead.TryPropose(isRecovery: true)).ToList());
+    }
+
     private static SlotBallot Ballot(ulong number) => new(1, number, 0);
 
     private static SlotVote Open(ulong ballot, ulong name, ProposedSlot[]? slots = null) =>
