@@ -47,6 +47,12 @@ internal sealed partial class JobQueue
             }
         }
 
+        foreach (var slot in batch.Slots)
+        {
+            var line = LinesOf(batch.Jobs[0])[slot];
+            line.Misses = replies.Count == 0 ? line.Misses + 1 : 0;
+        }
+
         if (hasSucceeded)
         {
             NoteSuccess(batch, shareOfTime, now);

@@ -90,7 +90,7 @@ internal sealed class OutgoingBatch(Route route, int places)
         {
             > 1.0 / 4 => Math.Max(JobsAtLeast, Jobs.Count / 2),
             < 1.0 / 16 => Math.Clamp(2 * Jobs.Count, JobsMax, JobsAtMost),
-            _ => JobsMax,
+            _ => Math.Max(JobsAtLeast, JobsMax),
         };
 
     // Returns null if no route suits both the batch and the job.

@@ -96,7 +96,7 @@ internal sealed class SlotLines
             {
                 line.Batch = batch;
                 batch.Slots.Add(slot);
-                batch.JobsMax = Math.Min(batch.JobsMax, line.JobsMax);
+                batch.JobsMax = Math.Min(batch.JobsMax, line.JobsAllowed);
             }
         }
     }
@@ -130,6 +130,7 @@ internal sealed class SlotLines
             line = _spares.TryPop(out var spare) ? spare : new Line();
             line.SucceededAt = long.MinValue;
             line.JobsMax = OutgoingBatch.JobsAtMost;
+            line.Misses = 0;
         }
 
         return line;
@@ -147,7 +148,16 @@ internal sealed class SlotLines
         /// <summary>The timestamp at which a batch with the slot last succeeded.</summary>
         public long SucceededAt { get; set; }
 
-        /// <summary>The number of jobs that its next batch may have.</summary>
+        /// <summary>The number of jobs that its leader can run in time.</summary>
         public int JobsMax { get; set; }
+
+        /// <summary>The number of its batches in a row that got no reply.</summary>
+        public int Misses { get; set; }
+
+        /// <summary>
+        /// The number of jobs that its next batch may have. Two misses pause the first job, which is usually the cause. Each further one
+        /// halves the batch, or every job would be sent along with each of those ahead of it.
+        /// </summary>
+        public int JobsAllowed => Math.Max(1, JobsMax >> Math.Clamp(Misses - 2, 0, 8));
     }
 }

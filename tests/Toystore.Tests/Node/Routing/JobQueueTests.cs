@@ -172,6 +172,22 @@ public sealed class JobQueueTests
             Assert.InRange(_queue.Visits, Jobs, 4 * Jobs);
         });
 
+    [Fact]
+    public void A_leader_that_answers_nothing_gets_each_job_only_a_few_times_before_all_are_paused() =>
+        Run(() =>
+        {
+            const int Jobs = 1000;
+            Add(null, [.. Enumerable.Range(0, Jobs).Select(static index => $"{{a1}}{index}")]);
+            var sent = 0;
+            while (TakeAll() is [var batch])
+            {
+                sent += batch.Jobs.Count;
+                Answer(batch);
+            }
+
+            Assert.InRange(sent, 2 * Jobs, 4 * Jobs);
+        });
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
