@@ -96,7 +96,7 @@ internal sealed partial class PeerService
     private async ValueTask<PeerReply> HoldAsync(ClusterSnapshot snapshot, PeerCall call, PeerRequest.HoldKey request)
     {
         var place = StoreKey.Data(request.Key);
-        if (!await copies.Replica.Holds.HoldAsync(place, request.Hold, HoldingRead.NoticeWaitOf(requests.Coordination)))
+        if (!await HoldingRead.HoldHereAsync(requests.Coordination, place, request.Hold))
         {
             return new PeerReply.Failed("it is starting or being refilled, or cannot store a promise");
         }

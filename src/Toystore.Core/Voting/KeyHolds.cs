@@ -72,6 +72,9 @@ internal sealed class KeyHolds
     /// <summary>True if a plain write of a key is under way.</summary>
     public bool HasNotices(KeyHash key) => _noticesOfKey.ContainsKey(key);
 
+    /// <summary>True if a key has a notice that was left after some time.</summary>
+    public bool HasNoticeAfter(KeyHash key, Instant time) => _notices.Any(each => each.Key.Key == key && each.Value > time);
+
     /// <summary>Ends all notices of a key, so that their writes no longer count here.</summary>
     public void CancelNotices(KeyHash key)
     {

@@ -20,6 +20,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
 {
     private const int StripeCount = 64;
     private const int WaitsMax = 5; // of a new hold, while this node's disk is busy with a write of its key
+    private const int SlowWriteWaitsMax = 4; // the age up to which a notice may be that of a slow write
 
     private readonly Stripe[] _stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new Stripe())];
     private readonly int[] _releases = new int[Slot.Count]; // by slot; raised under its stripe's lock, before a key shows as free
@@ -135,10 +136,10 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
 
     /// <summary>
     /// Holds a key for a round, and waits for the plain writes that are under way. Their notices are cancelled after
-    /// <paramref name="waitMax"/>, or later if one of them waits for this disk.
+    /// <paramref name="waitMax"/>, or later if one of them waits for this disk, or if its coordinator may only be slow.
     /// Returns false if the round has ended, or must not count on this node.
     /// </summary>
-    public async ValueTask<bool> HoldAsync(StoreKey place, HoldName hold, TimeSpan waitMax)
+    public async ValueTask<bool> HoldAsync(StoreKey place, HoldName hold, TimeSpan waitMax, Func<Slot, bool> areOwnersUp)
     {
         if (TryHold(place, hold))
         {
@@ -147,7 +148,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
 
         return !IsUnsure(place.Slot)
             && (SurvivesRestart(place.Slot, hold) || await votes.StorePromiseAsync(place.Slot, hold.Ballot))
-            && await AwaitNoticesAsync(place, hold.Round, waitMax);
+            && await AwaitNoticesAsync(place, hold.Round, waitMax, areOwnersUp);
     }
 
     /// <inheritdoc cref="KeyHolds.Release"/>
@@ -273,13 +274,14 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         }
     }
 
-    private async ValueTask<bool> AwaitNoticesAsync(StoreKey place, ulong round, TimeSpan waitMax)
+    private async ValueTask<bool> AwaitNoticesAsync(StoreKey place, ulong round, TimeSpan waitMax, Func<Slot, bool> areOwnersUp)
     {
         var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
         for (var waits = 1; ; waits++)
         {
             await WaitAsync(stripe, new Waiter(place.Slot, key, round), waitMax);
             var mayCancel = waits == WaitsMax || !IsBeingWritten(place);
+            var mayBeSlow = waits < SlowWriteWaitsMax && areOwnersUp(place.Slot); // one of them coordinates the write
             lock (stripe.Lock)
             {
                 // The round may have finished without this owner. The notices are then those of later writes.
@@ -289,7 +291,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
                     return isHeld;
                 }
 
-                if (mayCancel)
+                if (mayCancel && !(mayBeSlow && stripe.Holds.HasNoticeAfter(key, Now - (SlowWriteWaitsMax * waitMax))))
                 {
                     stripe.Holds.CancelNotices(key);
                     return true;

@@ -28,6 +28,9 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// <summary>The function that gives a search the state of each member. One that a relay reaches is up.</summary>
     public Func<NodeId, CandidateState> States => field ??= node => RelayTo(node) is null ? StateOf(node) : CandidateState.Up;
 
+    /// <summary>The function that returns true if all owners of a slot are likely to answer.</summary>
+    public Func<Slot, bool> AreOwnersUp => field ??= CanReachOwners;
+
     /// <summary>Returns the member through which a node has to be asked; null if none is needed or known.</summary>
     public NodeId? RelayTo(NodeId node) =>
         Detours is { } detours && detours.Relays.TryGetValue(node, out var relay) && !CanReach(node) && CanReach(relay) ? relay : null;
@@ -153,6 +156,19 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
             PeerReply.Lost(var detail) => new PeerReply.Failed(detail),
             _ => reply,
         };
+    }
+
+    private bool CanReachOwners(Slot slot)
+    {
+        foreach (var owner in cluster.Now.Ring.Owners(slot))
+        {
+            if (!CanReach(owner))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private LeaderWatch WatchOf(NodeId node) => _watches.GetOrAdd(node, static (node, calls) => calls.NewWatch(node), this);

@@ -142,7 +142,7 @@ internal abstract class ManyBallots : Authority
             _maySaveRead &= MaySaveReadUnder(lead) && Leads.HaveSameOwners(Cluster, _entered[0].Slot, lead.Slot);
             if (_checked == 1)
             {
-                _maySaveRead &= AreOwnersUp(lead.Slot);
+                _maySaveRead &= Parts.Coordination.Leaders.AreOwnersUp(lead.Slot);
             }
         }
 
@@ -150,19 +150,6 @@ internal abstract class ManyBallots : Authority
     }
 
     private ref SlotUse UseOf(Slot slot) => ref CollectionsMarshal.GetValueRefOrNullRef(_slots, slot);
-
-    private bool AreOwnersUp(Slot slot)
-    {
-        foreach (var owner in Cluster.Ring.Owners(slot))
-        {
-            if (!Parts.Coordination.Leaders.CanReach(owner))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
 
     private struct SlotUse
     {

@@ -32,8 +32,9 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
 
     private int ReadsNeeded => DigestReads.HoldersNeeded(cluster, Slot);
 
-    /// <summary>Returns the time for which a new hold waits for plain writes that are under way.</summary>
-    public static TimeSpan NoticeWaitOf(CoordinationParts parts) => parts.Limits.Timeout / 10;
+    /// <summary>Holds a key at this node. See <see cref="Copies.HeldKeys.HoldAsync"/>.</summary>
+    public static ValueTask<bool> HoldHereAsync(CoordinationParts parts, StoreKey place, HoldName hold) =>
+        parts.Replica.Holds.HoldAsync(place, hold, parts.Limits.Timeout / 10, parts.Leaders.AreOwnersUp);
 
     /// <summary>Holds and reads the key. Each step gets a third of the time that is left.</summary>
     public async Task<QuorumReading> RunAsync(Deadline deadline)
@@ -84,7 +85,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         _calls.Send(due);
         if (cluster.Owns(Slot))
         {
-            _own = parts.Replica.Holds.HoldAsync(_place, hold, NoticeWaitOf(parts)).AsTask();
+            _own = HoldHereAsync(parts, _place, hold).AsTask();
             _calls.Follow(_own);
         }
     }

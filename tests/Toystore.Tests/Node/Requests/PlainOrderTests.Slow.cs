@@ -9,13 +9,15 @@ namespace Toystore.Tests.Node.Requests;
 public sealed partial class PlainOrderTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_round_waits_for_a_SET_that_has_asked(bool isBatched) =>
+    [InlineData(false, 100)]
+    [InlineData(true, 100)]
+    [InlineData(false, 750)]
+    [InlineData(true, 750)]
+    public void A_round_waits_for_a_SET_that_has_asked(bool isBatched, int delay) =>
         Run(
             async (cluster, key) =>
             {
-                Delay(cluster, 2, request => IsStore(request) ? 100 : 0);
+                Delay(cluster, 2, request => IsStore(request) ? delay : 0);
                 var set = SetAsync(cluster, 2, key, "50", isBatched);
                 Assert.Equal(["51", "OK"], [await IncrementWithoutNode2Async(cluster, key), await set]);
             }

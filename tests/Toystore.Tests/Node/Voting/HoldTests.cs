@@ -146,7 +146,7 @@ public sealed class HoldTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 2)]
-    public void A_round_waits_for_notices_and_cancels_them_after_a_tenth_of_the_timeout(int one, int other) =>
+    public void A_round_waits_for_notices_and_then_cancels_them(int one, int other) =>
         Run(
             async (cluster, key) =>
             {
@@ -159,6 +159,27 @@ public sealed class HoldTests
                 Assert.False(cluster.HoldsAt(one).EndNotice(place, name: 5) && cluster.HoldsAt(other).EndNotice(place, name: 5));
                 await cluster.PassAsync(1);
                 Assert.Empty(cluster.Holders(key));
+            }
+        );
+
+    [Theory]
+    [InlineData(0, false, 800)]
+    [InlineData(1000, false, 200)]
+    [InlineData(0, true, 200)]
+    public void A_round_waits_longer_only_for_a_new_notice_while_all_owners_are_up(int age, bool isOwnerDown, int wait) =>
+        Run(
+            async (cluster, key) =>
+            {
+                cluster.HoldsAt(0).TryNotice(StoreKey.Data(key), name: 5);
+                await cluster.PassAsync(age);
+                if (isOwnerDown)
+                {
+                    cluster.Crash(2);
+                }
+
+                var began = cluster.Time.GetTimestamp();
+                Assert.Equal("2", await cluster.AskAsync(0, $"incr {key}"));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, wait, wait + 100);
             }
         );
 
