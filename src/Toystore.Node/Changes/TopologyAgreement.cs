@@ -202,7 +202,8 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
         {
             await Acceptor.LoadAsync(_loss?.Why, _stop);
             _loaded.SetResult();
-            if (_current is not null)
+            var isFirstStart = _current is null;
+            if (!isFirstStart)
             {
                 Compare();
             }
@@ -212,7 +213,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
                 var isReady = _current is not null && !Acceptor.MustRead;
                 if (isReady && !_first.Task.IsCompleted)
                 {
-                    Begin();
+                    Begin(isFirstStart);
                 }
 
                 await RestAsync(isReady ? await GossipAsync() : await FindAsync());
@@ -225,7 +226,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
         }
     }
 
-    private void Begin()
+    private void Begin(bool isFirstStart)
     {
         var topology = _current!.Edition.Topology;
         if (!IsIn(topology))
@@ -235,6 +236,11 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
                     ?? $"{_setup.Self} is not a member of the cluster (topology {topology.Epoch}), and its data belongs to a former member. Give it an empty directory, and let it join with `toystore serve --join HOST:PORT`."
             );
             return;
+        }
+
+        if (isFirstStart && !_setup.Joins)
+        {
+            CompareInitialSettings(topology);
         }
 
         _problem = null;
@@ -345,6 +351,19 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
                             ? " The policies `replace` and `counters` come into force once the cluster's upgrade is finished: `toystore cluster upgrade --finish`."
                             : ""
                     )
+            );
+        }
+    }
+
+    // The founder whose proposal wins decides these. They are not in the founders' fingerprint, which earlier releases have to match.
+    private void CompareInitialSettings(Topology topology)
+    {
+        var actual = ClusterSetting.Describe(topology.Settings);
+        foreach (var (name, wanted) in ClusterSetting.Describe(_setup.SettingsToFound).Where(each => each.Value != actual[each.Key]))
+        {
+            _logger.OptionsDiffer(
+                topology.Epoch,
+                $"The cluster has {name} {actual[name]}, but this node's initial value is {wanted}. To change it, run `toystore cluster set {name} {wanted}`."
             );
         }
     }

@@ -29,6 +29,24 @@ public sealed class FoundingTests
         });
 
     [Fact]
+    public void A_founder_whose_initial_settings_were_not_taken_warns_at_its_first_start() => AgreementWorld.Run(3, async world =>
+        {
+            await world.StartAsync(0);
+            await world.StartAsync(1);
+            await world.PassAsync(20_000);
+            var other = world.Setup with { SettingsToFound = new ClusterSettings(CommandOrder.All, WithoutMajority.Merge) };
+            for (var starts = 0; starts < 2; starts++)
+            {
+                await world.StartAsync(2, other);
+                await world.PassAsync(2000);
+                world.Crash(2);
+            }
+
+            var warning = Assert.Single(world.Nodes.SelectMany(static node => node.Log.Records), static line => line.Id == 1507);
+            Assert.Contains("`toystore cluster set order all`", warning.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_minority_founds_nothing_and_says_who_is_missing() => AgreementWorld.Run(3, async world =>
         {
             await world.StartAsync(0);
