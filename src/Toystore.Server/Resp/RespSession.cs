@@ -97,6 +97,9 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// <summary>The role that <c>INFO replication</c> last reported to this client. Any thread may read it.</summary>
     public ReportedRole ReportedRole { get; set; }
 
+    /// <summary>The first servers that a Sentinel showed to this client; null if it has shown none. Any thread may read it.</summary>
+    public SentinelView.Servers? FirstSentinelView { get; set; }
+
     /// <summary>The connection's writes that may have fewer copies than the cluster's W; null if there are none.</summary>
     public WeakWrites? WeakWrites { get; set; }
 

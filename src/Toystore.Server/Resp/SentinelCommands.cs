@@ -76,9 +76,14 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
         SentinelView.Servers? last = null;
         do
         {
-            if ((last is null || session.Subscriptions.Count > 0) && await NextViewAsync(session, last) is SentinelView.Servers now)
+            if (last is null)
             {
-                last ??= now;
+                // The master may have changed since the client was told of it.
+                var current = await survey.ViewAsync(session);
+                last = session.FirstSentinelView ?? current as SentinelView.Servers;
+            }
+            else if (session.Subscriptions.Count > 0 && await NextViewAsync(session, last) is SentinelView.Servers now)
+            {
                 if (last.Master.Id != now.Master.Id)
                 {
                     await survey.ReferAsync(session, [now.Master], now.Master);
@@ -110,10 +115,10 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
         return [Invariant($"sentinel_masters:{masters.Count}"), "sentinel_tilt:0", .. masters];
     }
 
-    private async Task<SentinelView> NextViewAsync(RespSession session, SentinelView.Servers? last)
+    private async Task<SentinelView> NextViewAsync(RespSession session, SentinelView.Servers last)
     {
         var view = await survey.ViewAsync(session);
-        var isSwitch = last is not null && view is SentinelView.Servers now && now.Master.Id != last.Master.Id;
+        var isSwitch = view is SentinelView.Servers now && now.Master.Id != last.Master.Id;
         return isSwitch ? await survey.ConfirmedViewAsync(session) : view;
     }
 
@@ -212,6 +217,7 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
 
     private async Task<Reply> AnswerAsync(RespSession session, string verb, string named, SentinelView.Servers view)
     {
+        session.FirstSentinelView ??= view;
         var master = view.Master;
         switch (verb)
         {

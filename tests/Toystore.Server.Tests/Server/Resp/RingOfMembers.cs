@@ -18,7 +18,13 @@ internal sealed class RingOfMembers : IClusterView
     /// <summary>The wait for the members' answers.</summary>
     public Func<Task> BeforeStatus { get; set; } = static () => Task.CompletedTask;
 
-    public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) => new(Ring);
+    public Func<Task> BeforeRing { get; set; } = static () => Task.CompletedTask;
+
+    public async ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default)
+    {
+        await BeforeRing();
+        return Ring;
+    }
 
     public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
     {

@@ -24,7 +24,12 @@ public sealed class SentinelTests
     [InlineData(true)]
     public async Task A_switch_is_announced_when_the_master_dies_or_drains(bool drains)
     {
+        // The announcer's first view is slow, so it has the switch already.
+        var isWaiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var hasSwitched = new TaskCompletionSource();
+        _server.Cluster.BeforeRing = () => isWaiting.TrySetResult() ? hasSwitched.Task : Task.CompletedTask;
         await using var client = _server.Connect();
+        await isWaiting.Task;
         var before = (await client.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"))[^5..^1];
         Assert.Equal("[subscribe +switch-master :1]", await client.AskAsync("SUBSCRIBE +switch-master"));
         if (drains)
@@ -36,6 +41,7 @@ public sealed class SentinelTests
             SetUp([.. ((int[])[7101, 7102, 7103]).Where(port => $"{port}" != before)]);
         }
 
+        hasSwitched.SetResult();
         var message = client.ReplyAsync();
         while (!message.IsCompleted)
         {
