@@ -233,6 +233,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
     }
 
+    /// <summary>Allocates memory for so many open keys at once.</summary>
+    public void Expect(int keys) => _open.EnsureCapacity(keys);
+
     /// <summary>Returns a key if it is open; null otherwise.</summary>
     public OpenKey? IfOpen(Key key) => _open.GetValueOrDefault(key);
 

@@ -53,5 +53,8 @@ internal readonly ref struct ByteWriter(IBufferWriter<byte> to)
     }
 
     /// <summary>Makes room for this many bytes, so that the buffer grows at most once for them.</summary>
-    public void Reserve(int count) => to.GetSpan(count);
+    public Span<byte> Reserve(int count) => to.GetSpan(count);
+
+    /// <summary>Counts the first bytes of <see cref="Reserve"/> as written.</summary>
+    public void Advance(int count) => to.Advance(count);
 }

@@ -18,16 +18,17 @@ namespace Toystore.Core.Voting;
 internal sealed class KeyHolds
 {
     private const ulong AllKeys = 0; // in place of a round's name: the hold of a whole slot
-    private const int EndedMax = 32;
-    private const int SpareMax = 64;
+    private const int EndedMax = 128;
+    private const int SpareMax = 256;
     private const int SpareKeysMax = 16;
 
-    private readonly Dictionary<(Slot Slot, ulong Round), Hold> _holds = [];
+    private readonly Dictionary<HoldId, Hold> _holds = [];
     private readonly Dictionary<KeyHash, int> _holdsOfKey = [];
     private readonly Dictionary<Notice, Instant> _notices = [];
     private readonly Dictionary<KeyHash, int> _noticesOfKey = [];
-    private readonly Queue<(Slot Slot, ulong Round)> _ended = []; // so that a request which was overtaken by its release holds nothing
+    private readonly ulong[] _ended = new ulong[EndedMax]; // a ring, so that a request which was overtaken by its release holds nothing
     private readonly Stack<Hold> _spare = [];
+    private int _nextEnded;
 
     /// <summary>The number of holds: one for each round and slot.</summary>
     public int Count => _holds.Count;
@@ -42,7 +43,7 @@ internal sealed class KeyHolds
     public HoldState StateOf(Slot slot, KeyHash key) =>
         _holds.Count == 0 ? HoldState.Free
         : _holdsOfKey.ContainsKey(key) ? HoldState.Held
-        : _holds.ContainsKey((slot, AllKeys)) ? HoldState.Unsure
+        : _holds.ContainsKey(new HoldId(slot, AllKeys)) ? HoldState.Unsure
         : HoldState.Free;
 
     /// <summary>Leaves the notice of a plain write if its key is free. Returns the key's state.</summary>
@@ -102,9 +103,9 @@ internal sealed class KeyHolds
     /// <summary>Holds a key for a round. Returns false if the round has ended in that slot.</summary>
     public bool TryHold(Slot slot, KeyHash key, in HoldName name, Instant now)
     {
-        if (!_holds.TryGetValue((slot, name.Round), out var hold))
+        if (!_holds.TryGetValue(new HoldId(slot, name.Round), out var hold))
         {
-            if (_ended.Contains((slot, name.Round)))
+            if (_ended.AsSpan().Contains(new HoldId(slot, name.Round).Fingerprint))
             {
                 return false;
             }
@@ -122,17 +123,13 @@ internal sealed class KeyHolds
     public void HoldSlot(Slot slot, Instant now) => Begin(slot, AllKeys, now);
 
     /// <summary>True if a round holds any key of a slot.</summary>
-    public bool Has(Slot slot, ulong round) => _holds.ContainsKey((slot, round));
+    public bool Has(Slot slot, ulong round) => _holds.ContainsKey(new HoldId(slot, round));
 
     /// <summary>Ends a round's hold in a slot, because its records are stored here or can never be chosen.</summary>
     public void Release(Slot slot, ulong round)
     {
-        if (_ended.Count == EndedMax)
-        {
-            _ended.Dequeue();
-        }
-
-        _ended.Enqueue((slot, round));
+        _ended[_nextEnded] = new HoldId(slot, round).Fingerprint;
+        _nextEnded = (_nextEnded + 1) % EndedMax;
         End(slot, round);
     }
 
@@ -209,13 +206,13 @@ internal sealed class KeyHolds
         hold.Since = now;
         hold.WaitsSince = round == AllKeys ? null : now;
         hold.EndsAt = Instant.Never;
-        _holds[(slot, round)] = hold;
+        _holds[new HoldId(slot, round)] = hold;
         return hold;
     }
 
     private void End(Slot slot, ulong round)
     {
-        if (!_holds.Remove((slot, round), out var hold))
+        if (!_holds.Remove(new HoldId(slot, round), out var hold))
         {
             return;
         }
@@ -230,6 +227,14 @@ internal sealed class KeyHolds
             hold.Keys.Clear();
             _spare.Push(hold);
         }
+    }
+
+    private readonly record struct HoldId(Slot Slot, ulong Round)
+    {
+        // The names of rounds are random, so this is as good as unique.
+        public ulong Fingerprint => Round ^ ((ulong)Slot.Index << 32);
+
+        public override int GetHashCode() => Fingerprint.GetHashCode();
     }
 
     private readonly record struct Notice(KeyHash Key, ulong Name);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -18,12 +19,16 @@ internal static class VoteParts
 
     public static void Ballot(this ByteWriter to, SlotBallot ballot)
     {
-        to.Number(ballot.Number);
+        var bytes = to.Reserve(BallotBytesMax);
+        var length = Varint.Write(bytes, ballot.Number);
         if (ballot.Number > 0)
         {
-            to.Number(ballot.Since);
-            to.U64(ballot.Chance);
+            length += Varint.Write(bytes[length..], ballot.Since);
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes[length..], ballot.Chance);
+            length += sizeof(ulong);
         }
+
+        to.Advance(length);
     }
 
     public static SlotBallot Ballot(this ref ByteReader from) =>
@@ -69,7 +74,7 @@ internal static class VoteParts
         }
 
         var (name, lowest, slots) = (from.U64(), new HybridTime(from.U64()), ReadSlots(ref from, lists));
-        var records = new VotedRecord[from.Count(bytesEach: 4)];
+        var records = from.Count(bytesEach: 4) is > 0 and var count ? new VotedRecord[count] : [];
         for (var index = 0; index < records.Length; index++)
         {
             records[index] = new VotedRecord(from.Key(), from.Memory(from.Count(bytesEach: 1)));

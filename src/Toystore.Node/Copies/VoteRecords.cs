@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
+using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -50,9 +51,11 @@ internal static class VoteRecords
     /// <summary>Encodes open votes.</summary>
     public static byte[] Of(StoreKey place, List<(Slot Slot, SlotVote Vote)> votes)
     {
-        var bytes = Begin((int)votes.Sum(static each => VoteParts.SizeBound(each.Vote)));
+        var bytes = new FrameWriter(); // for its pooled buffer
         var to = new ByteWriter(bytes);
         var lists = new SlotLists();
+        to.Reserve((int)votes.Sum(static each => VoteParts.SizeBound(each.Vote)));
+        to.U8(Version);
         to.Count(votes.Count);
         foreach (var (slot, vote) in votes)
         {
@@ -60,7 +63,9 @@ internal static class VoteRecords
             to.Vote(vote, lists);
         }
 
-        return SystemRecord.Encode(place, bytes.WrittenSpan);
+        var record = SystemRecord.Encode(place, bytes.Written.Span);
+        bytes.Release();
+        return record;
     }
 
     /// <summary>Decodes a record of any kind; null if it is damaged.</summary>

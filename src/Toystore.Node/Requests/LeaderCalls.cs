@@ -75,8 +75,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// <summary>True if a member is likely to answer.</summary>
     public bool CanReach(NodeId node) =>
         cluster.Now.Ring.Member(node) is not null
-        && StateOf(node) == CandidateState.Up
-        && (node == cluster.Now.Self || peers.Health(node).State != PeerState.Refusing);
+        && (node == cluster.Now.Self || (!IsSilent(node) && peers.Health(node).State is not (PeerState.Suspect or PeerState.Refusing)));
 
     /// <summary>
     /// True if this node can reach neither a node that has reached it, nor a majority of the members. It must not lead for that node then:

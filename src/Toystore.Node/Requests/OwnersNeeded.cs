@@ -63,7 +63,7 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
     {
         var up = default(OwnerSet);
         var owners = cluster.Ring.AllOwners(slot);
-        for (var position = 0; position < owners.Length; position++)
+        for (var position = 0; position < owners.Length && Missing(up) > 0; position++)
         {
             if (owners[position] == cluster.Self || (cluster.IsMember(owners[position]) && isUp(owners[position])))
             {

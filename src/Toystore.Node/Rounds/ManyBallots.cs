@@ -117,6 +117,7 @@ internal abstract class ManyBallots : Authority
     protected override void AddBallots(Proposal proposal, KeyDigest[]? digests)
     {
         var bySlot = _entered.Count > 1 ? digests?.ToLookup(static digest => Slot.Of(digest.Key)) : null;
+        proposal.Parts.EnsureCapacity(_entered.Count);
         foreach (var lead in _entered)
         {
             if (_slots[lead.Slot] is { IsUsable: false, IsUsed: false })

@@ -66,6 +66,9 @@ internal sealed class OpenedKeys(
             authority.SaveReadIfPossible();
         }
 
+        var slots = Math.Min(requests.Sum(static request => request.IsShared ? request.Slots.Count : 0), KeysOfWaveMax);
+        begun.EnsureCapacity(slots + 1); // a key in each, and a receipt
+        keys.Expect(slots + 1);
         foreach (var request in requests)
         {
             if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Tasks;
@@ -14,20 +16,32 @@ internal sealed class FinishedNotices(CoordinationParts parts)
     private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new(); // guards both fields below
-    private readonly SortedDictionary<NodeId, List<FinishedProposal>> _waiting = [];
+    private readonly Dictionary<NodeId, List<FinishedProposal>> _waiting = [];
     private bool _isSending;
 
-    /// <summary>Adds a notice for another owner.</summary>
-    public void Add(NodeId owner, FinishedProposal finished)
+    /// <summary>Adds notices for the other owners of a proposal's slots.</summary>
+    public void Add(ClusterSnapshot cluster, Proposal proposal)
     {
-        bool wasSending;
+        bool beginsSending;
         lock (_lock)
         {
-            (_waiting.GetValueOrDefault(owner) ?? (_waiting[owner] = [])).Add(finished);
-            (wasSending, _isSending) = (_isSending, true);
+            var wasSending = _isSending;
+            foreach (var part in proposal.Parts)
+            {
+                foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+                {
+                    if (owner != cluster.Self)
+                    {
+                        (CollectionsMarshal.GetValueRefOrAddDefault(_waiting, owner, out _) ??= []).Add(part.Finished);
+                        _isSending = true;
+                    }
+                }
+            }
+
+            beginsSending = _isSending && !wasSending;
         }
 
-        if (!wasSending)
+        if (beginsSending)
         {
             _ = SendLaterAsync();
         }
@@ -69,7 +83,7 @@ internal sealed class FinishedNotices(CoordinationParts parts)
         NodeId[] owners;
         lock (_lock)
         {
-            (owners, _isSending) = ([.. _waiting.Keys], false);
+            (owners, _isSending) = ([.. _waiting.Keys.Order()], false);
         }
 
         Array.ForEach(owners, Send);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
@@ -210,6 +211,15 @@ internal sealed class ProposalPart(SlotLead lead)
 
     /// <summary>The vote that the owners are asked for, once it is <see cref="Seal"/>ed.</summary>
     public SlotVote Vote { get; private set; } = new(lead.Ballot, 0, null);
+
+    /// <summary>The notice that lets owners drop that vote.</summary>
+    public FinishedProposal Finished => new(Slot, Vote.Ballot, Vote.Number);
+
+    /// <summary>The number of the slot's owners, once the proposal has begun.</summary>
+    public int Owners { get; set; }
+
+    /// <summary>The quorum that each step needs, without any answers.</summary>
+    public WriteQuorum Quorum { get; set; }
 
     /// <summary>The number of the first question to its owners, in the calls that are under way.</summary>
     public int FirstCall { get; set; }

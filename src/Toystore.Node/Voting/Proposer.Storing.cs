@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
@@ -100,6 +101,11 @@ internal sealed partial class Proposer
 
     private void Finish(SlotCalls calls, Proposal proposal, WriteOutcome outcome)
     {
+        if (proposal.IsVoted)
+        {
+            Announce(proposal);
+        }
+
         var now = parts.Time.GetTimestamp();
         foreach (var part in proposal.Parts)
         {
@@ -107,7 +113,6 @@ internal sealed partial class Proposer
             if (proposal.IsVoted)
             {
                 Invariant.Require(!part.Lead.IsIdle, "a proposal occupies its slot until it is stored (rule 3)");
-                Announce(part);
                 part.Lead.Finish(proposal.Name);
             }
 
@@ -121,20 +126,19 @@ internal sealed partial class Proposer
         End(proposal, outcome);
     }
 
-    private void Announce(ProposalPart part)
+    private void Announce(Proposal proposal)
     {
-        var finished = new FinishedProposal(part.Slot, part.Vote.Ballot, part.Vote.Number);
-        foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+        var own = new List<FinishedProposal>(proposal.Parts.Count);
+        foreach (var part in proposal.Parts)
         {
-            if (owner == cluster.Self)
+            if (cluster.Owns(part.Slot))
             {
-                parts.Log.Finish([finished]);
-            }
-            else
-            {
-                parts.Notices.Add(owner, finished);
+                own.Add(part.Finished);
             }
         }
+
+        parts.Log.Finish(CollectionsMarshal.AsSpan(own));
+        parts.Notices.Add(cluster, proposal);
     }
 
     // Owners that have missed the records get them as they would any other write. One that is being refilled has stored them.

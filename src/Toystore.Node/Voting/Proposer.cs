@@ -92,6 +92,12 @@ internal sealed partial class Proposer(
             return false;
         }
 
+        foreach (var part in proposal.Parts)
+        {
+            part.Owners = cluster.Ring.AllOwners(part.Slot).Length;
+            part.Quorum = VotingParts.VotesNeeded(cluster, part.Slot).Begin();
+        }
+
         ProposedSlot[] slots = proposal is { Parts.Count: > 1, HasRecords: true }
             ? [.. proposal.Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))]
             : [];
@@ -108,11 +114,10 @@ internal sealed partial class Proposer(
     private SlotCalls CallsFor(VoteKind kind, List<Proposal> proposals)
     {
         var isSynced = proposals.Exists(static proposal => proposal.IsVoted && proposal.Durability == WriteDurability.Fsync);
-        return new(
-            parts,
-            cluster,
-            new PeerRequest.Votes(kind, cluster.Self, []) { Durability = isSynced ? Durability.Fsync : Durability.Os }
-        );
+        var message = new PeerRequest.Votes(kind, cluster.Self, []) { Durability = isSynced ? Durability.Fsync : Durability.Os };
+        var calls = new SlotCalls(parts, cluster, message);
+        calls.Expect(proposals.Sum(static proposal => proposal.Parts.Count * proposal.Parts[0].Owners));
+        return calls;
     }
 
     // Gives each proposal half of its time for a step, and leaves the rest for the next one or for a recovery. Returns the last deadline.
@@ -233,7 +238,7 @@ internal sealed partial class Proposer(
                 part.FirstCall = first;
                 if (isHeld)
                 {
-                    (held ??= []).Add(part);
+                    (held ??= new(proposal.Parts.Count)).Add(part);
                 }
             }
         }
@@ -274,9 +279,8 @@ internal sealed partial class Proposer(
 
     private SlotTally TallyOf(SlotCalls calls, ProposalPart part, int? w = null)
     {
-        var tally = new SlotTally(VotingParts.VotesNeeded(cluster, part.Slot, w).Begin());
-        var owners = cluster.Ring.AllOwners(part.Slot).Length;
-        for (var owner = 0; owner < owners; owner++)
+        var tally = new SlotTally(w is null ? part.Quorum : VotingParts.VotesNeeded(cluster, part.Slot, w).Begin());
+        for (var owner = 0; owner < part.Owners; owner++)
         {
             tally.Add(owner, calls[part.FirstCall + owner]?.Verdict);
         }
@@ -348,6 +352,11 @@ internal sealed partial class Proposer(
             deposed();
         }
 
+        if (!tally.EndsBallots && proposal is { IsVoted: true, Parts.Count: > 1 })
+        {
+            Announce(proposal); // the votes in its other slots can never be chosen (rule 8)
+        }
+
         foreach (var part in proposal.Parts)
         {
             held?.Remove(part);
@@ -358,11 +367,6 @@ internal sealed partial class Proposer(
             }
             else if (proposal.IsVoted)
             {
-                if (proposal.Parts.Count > 1)
-                {
-                    Announce(part); // the votes in its other slots can never be chosen (rule 8)
-                }
-
                 part.Lead.Withdraw();
             }
         }

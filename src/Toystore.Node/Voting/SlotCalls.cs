@@ -47,6 +47,9 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
             }
         );
 
+    /// <summary>Allocates memory for so many questions at once.</summary>
+    public void Expect(int questions) => _calls.EnsureCapacity(questions);
+
     /// <summary>
     /// Adds a question, and returns its number. One that <paramref name="isHeld"/> is sent only after <see cref="Release"/>.
     /// </summary>
@@ -141,7 +144,8 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
     private List<int> Together(int first)
     {
         var calls = CollectionsMarshal.AsSpan(_calls);
-        var (numbers, bytes) = (new List<int>(), 0L);
+        var numbers = new List<int>(calls.Length / cluster.Topology.Members.Length);
+        var bytes = 0L;
         for (var number = first; number < calls.Length && bytes < MessageBytesMax; number++)
         {
             if (calls[number].IsDue && calls[number].To == calls[first].To)

@@ -154,7 +154,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
             }
             else
             {
-                (question.Options.HasFlag(VoteOptions.UsesReserve) ? removing ??= [] : growing ??= []).Add(index);
+                (question.Options.HasFlag(VoteOptions.UsesReserve) ? removing ??= [] : growing ??= new(answers.Length)).Add(index);
             }
         }
 

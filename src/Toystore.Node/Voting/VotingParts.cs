@@ -51,14 +51,10 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot)
     {
         var readable = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot));
-        return
-            (
-                Coordinator.TooFew(cluster, slot, VotesNeeded(cluster, slot), sloppy: false)
-                ?? Coordinator.TooFew(cluster, slot, readable, sloppy: false)
-            )
-                is null
-            ? null
-            : RefusalOf(VoteVerdict.Unreachable);
+        var voting = VotesNeeded(cluster, slot);
+        return AreUp(voting) && (readable == voting || AreUp(readable)) ? null : RefusalOf(VoteVerdict.Unreachable);
+
+        bool AreUp(OwnersNeeded needed) => Coordinator.TooFew(cluster, slot, needed, sloppy: false) is null;
     }
 
     /// <summary>

@@ -28,7 +28,7 @@ internal sealed partial class RespConnection(
     ILogger logger
 ) : IDisposable
 {
-    private const int UnderwayMax = 128;
+    private const int UnderwayMax = OutgoingBatch.JobsAtMost; // so that one connection can fill a batch
     private const int SparesMax = 4;
     private const int FlushBytes = 64 * 1024;
     private const int LongBytes = 256 * 1024;

@@ -171,7 +171,8 @@ internal sealed class FrameWriter : IBufferWriter<byte>
         return _buffer.AsMemory(_length);
     }
 
-    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+    public Span<byte> GetSpan(int sizeHint = 0) =>
+        _buffer.Length - _length > sizeHint && sizeHint > 0 ? _buffer.AsSpan(_length) : GetMemory(sizeHint).Span;
 
     /// <summary>Gives the buffer back to the pool; the next write takes another.</summary>
     public void Release()

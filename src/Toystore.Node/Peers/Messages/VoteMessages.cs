@@ -104,7 +104,7 @@ internal abstract partial record PeerRequest
                 {
                     Released = released,
                     Digests = digests,
-                    Holds = (options & NamesHolds) == 0 ? [] : ReadHolds(ref from),
+                    Holds = (options & NamesHolds) == 0 ? [] : ReadHolds(ref from, index > 0 ? each[index - 1].Holds : []),
                     HoldBy = (options & NamesHolds) != 0 && from.Number() is > 0 and var time ? new UnixTime((long)time) : null,
                 };
             }
@@ -126,9 +126,17 @@ internal abstract partial record PeerRequest
             }
         }
 
-        private static ulong[] ReadHolds(ref ByteReader from)
+        // The slots of a proposal name the same round, and share its array.
+        private static ulong[] ReadHolds(ref ByteReader from, ulong[] last)
         {
-            var rounds = new ulong[from.Count(bytesEach: 8)];
+            var count = from.Count(bytesEach: 8);
+            if (count == 1)
+            {
+                var round = ReadRound(ref from);
+                return last is [var same] && same == round ? last : [round];
+            }
+
+            var rounds = new ulong[count];
             for (var index = 0; index < rounds.Length; index++)
             {
                 rounds[index] = ReadRound(ref from);
