@@ -40,6 +40,10 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     /// <summary>True if a job may be in a shared batch for the leader of its slot.</summary>
     public static bool MayShare(Job job) => job is { OnlySlot: not null, Purpose: SlotPurpose.None, Foreign.Count: 0 };
 
+    /// <summary>Returns the reply of a job that its leader refuses. From level 7 on, a job outlasts a change of leader.</summary>
+    public static Reply RefusalOf(Job job, WriteOutcome.NotDone reason) =>
+        job.IsOrdered && reason == Refusals.NoLeader ? Again : Errors.Of(reason);
+
     /// <summary>True for <see cref="Again"/> and <see cref="Alone"/>. A script's error with the same text is neither.</summary>
     public static bool IsSkipped(Reply reply) => ReferenceEquals(reply, Again) || ReferenceEquals(reply, Alone);
 }

@@ -237,11 +237,12 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         }
     }
 
-    // The sender may fetch the job's other keys, or split it among the slots that have a majority. Later jobs must not overtake it.
+    // The sender may repeat the job, fetch its other keys, or split it among its slots. Later jobs must not overtake it.
     private bool MayComeAgain(Job job, Reply reply) =>
         reply is Reply.Needs ? !job.Keys.IsEmpty || job.Order == JobOrder.All
         : JobRunner.IsTooLarge(reply) ? !job.IsScriptOrTransaction && (job.Keys.Length > 1 || job.MayUseOtherKeys)
-        : Errors.IsUnavailable(reply) && Authority.SpansSlots && !(job.IsScriptOrTransaction && job.NeedsBallot);
+        : Errors.IsUnavailable(reply) ? Authority.SpansSlots && !(job.IsScriptOrTransaction && job.NeedsBallot)
+        : JobBatch.IsSkipped(reply);
 
     // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
     private Deadline Admit(RoundStart round)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Rounds;
@@ -49,12 +50,12 @@ internal readonly struct JobOutcome
     public static JobOutcome NeedsQuery(QueryNeededException needed) => new(JobOutcomeKind.NeedsQuery, needed);
 
     /// <summary>Returns the outcome of a job that was not admitted.</summary>
-    public static JobOutcome Denied(Admission admission) =>
+    public static JobOutcome Denied(Job job, Admission admission) =>
         admission switch
         {
             Admission.Postponed => NextRound,
             Admission.Redirected(var to) => Redirected(to),
-            Admission.Refused(var reason) => Replied(Errors.Of(reason)),
+            Admission.Refused(var reason) => Replied(JobBatch.RefusalOf(job, reason)),
             _ => throw new UnreachableException(),
         };
 }

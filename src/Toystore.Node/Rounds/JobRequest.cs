@@ -114,7 +114,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
         }
         else if (admission is Admission.Refused(var reason))
         {
-            Replies.Add(Errors.Of(reason));
+            Replies.Add(JobBatch.RefusalOf(Jobs[0], reason));
         }
 
         return admission is Admission.Admitted;

@@ -205,7 +205,9 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(Redirect.ToFallback);
         }
 
-        return refusal == Refusals.NoLeader && !job.NeedsBallot ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
+        return refusal != Refusals.NoLeader ? JobOutcome.Replied(NoQuorum)
+            : job.NeedsBallot ? JobOutcome.Replied(JobBatch.Again)
+            : JobOutcome.NextRound;
     }
 
     // True if a read may have timed out although all owners seem to be up. Owners that lack a key or disk space say so at once.
@@ -281,7 +283,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             var mayBeNeedless = admission is Admission.Refused && key != missing[0];
             if (admission is not Admission.Admitted && !mayBeNeedless)
             {
-                return JobOutcome.Denied(admission);
+                return JobOutcome.Denied(job, admission);
             }
         }
 
@@ -327,7 +329,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         await authority.EnterAsync([request.Slot]);
         var admission = authority.Admit(request, job, request.Slot);
-        return admission is Admission.Admitted ? JobOutcome.Replied(ReplyAboutSlot(request, job)) : JobOutcome.Denied(admission);
+        return admission is Admission.Admitted ? JobOutcome.Replied(ReplyAboutSlot(request, job)) : JobOutcome.Denied(job, admission);
     }
 
     private Reply ReplyAboutSlot(JobRequest request, Job job)

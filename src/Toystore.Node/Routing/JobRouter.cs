@@ -182,10 +182,9 @@ internal sealed partial class JobRouter
             if (attempt.Instead is not { } reply)
             {
                 NoteLeader(sending, choice, attempt.Replies);
-                var answered = CountBeforeLeaderChange(jobs, attempt.Replies);
-                return answered == attempt.Replies.Count
-                    ? attempt.Replies
-                    : await SendRestAgainAsync(jobs, [.. attempt.Replies.Take(answered)]);
+                var isLeaderChanging =
+                    !sending.IsShared && jobs[0].IsOrdered && attempt.Replies is [.., var last] && JobBatch.IsSkipped(last);
+                return isLeaderChanging ? await SendRestAgainAsync(jobs, [.. attempt.Replies]) : attempt.Replies;
             }
 
             if (sending is { IsForHub: true, Separable: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
@@ -200,23 +199,6 @@ internal sealed partial class JobRouter
         }
 
         return await RepliesWithoutLeaderAsync(sending, search.Refusal, cluster);
-    }
-
-    // Returns the number of replies before the last ones, which say that the leader is changing. A script may have run and said so itself.
-    private static int CountBeforeLeaderChange(Job[] jobs, IReadOnlyList<Reply> replies)
-    {
-        var count = replies.Count;
-        while (
-            count > 0
-            && replies[count - 1] is Reply.Error { Cause: not null } error
-            && error.Text.EndsWith(Refusals.NoLeader.Detail, StringComparison.Ordinal)
-            && jobs[count - 1] is { IsOrdered: true } and ({ IsTransaction: true } or { IsScriptOrTransaction: false })
-        )
-        {
-            count--;
-        }
-
-        return count;
     }
 
     // While the leader changes, the jobs without a reply try again as long as they have time.

@@ -246,6 +246,40 @@ public sealed class HubTests
             Assert.Equal("[1 1]", await transaction);
         });
 
+    [Theory]
+    [InlineData(0, 2)] // the hub's own client, which needs no receipt
+    [InlineData(4, 2)]
+    [InlineData(4, 1)] // the script names one key, and so begins at an owner
+    [InlineData(4, 0)]
+    public void A_script_outlasts_a_leader_that_gets_no_ballot_at_its_first_try(int node, int named) =>
+        TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 3, 4));
+            cluster.Link(1, 2).Rule = cluster.Link(1, 3).Rule = static request =>
+                request is PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
+            var script = Words.Of("eval", $"return {{redis.call('incr', '{a}'), redis.call('incr', '{b}')}}", named, a, b);
+            var running = cluster.Nodes[node].Engine.Commands.RunAsync(script).AsTask();
+            await cluster.PassAsync(2500);
+            Assert.False(running.IsCompleted);
+            cluster.Heal();
+            Assert.Equal("[1 1]", Asking.Text(await running));
+        });
+
+    [Fact]
+    public void A_script_that_returns_the_error_of_a_changing_leader_runs_once() =>
+        Run(
+            async (cluster, a, b) =>
+            {
+                foreach (var error in (Reply.Error[])[(Reply.Error)Errors.Of(Refusals.NoLeader), (Reply.Error)JobBatch.Again])
+                {
+                    var script = Words.Of("eval", "redis.call('incr', KEYS[1]) return redis.error_reply(ARGV[1])", 2, a, b, error.Text);
+                    Assert.Equal("TRYAGAIN", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(script)));
+                }
+
+                Assert.Equal("2", await cluster.AskAsync(4, $"get {a}"));
+            }
+        );
+
     // Seven members. The first key's owners are 1, 2 and 3, and those of the second 4, 5 and 6.
     private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>
         TestCluster.Run(VotingWorld.Five with { Members = 7 }, cluster =>
