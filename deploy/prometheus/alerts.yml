@@ -69,6 +69,14 @@ groups:
           summary: "Data deleted in the last {{ $value | humanizeDuration }} still takes up space: a member is down, or cannot complete anti-entropy. `toystore repair status` shows which."
           runbook: docs/operations/monitoring.md#toystore-repair-status
 
+      - alert: ToystoreCollectionsDoNotFit
+        expr: rate(toystore_collection_reloaded_bytes_total[5m]) > 1048576
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The collections in use do not fit into the memory of {{ $labels.service_instance_id }}, which reloads {{ $value | humanize1024 }}B of them per second. Give it more memory, add nodes, or trim the largest collections."
+          runbook: docs/redis/collections.md#when-collections-do-not-fit
+
       - alert: ToystoreMovesStand
         expr: max by (job) (toystore_slot_moving) > 0 and max by (job) (changes(toystore_slot_moving[1h])) == 0
         for: 10m

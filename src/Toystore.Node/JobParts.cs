@@ -25,7 +25,8 @@ internal sealed class JobParts
     )
     {
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
-        Cache = new CollectionCache(seams.CollectionCacheBytes);
+        Reloads = new CollectionReloads(seams.Log, seams.Time);
+        Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);
         Local = new LocalElements(seams.Store, copies.Replica);
         Tidier = new CollectionTidier(parts, Local, Cache, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
         var leader = new LeaderParts(
@@ -80,6 +81,7 @@ internal sealed class JobParts
         {
             Voting.Metrics.Publish(meter, () => Leader.Borrowed);
             Commands.PublishWaits(meter);
+            Reloads.Publish(meter, Cache);
         }
     }
 
@@ -92,6 +94,8 @@ internal sealed class JobParts
 
     /// <summary>The collections in this node's memory.</summary>
     public CollectionCache Cache { get; }
+
+    public CollectionReloads Reloads { get; }
 
     /// <summary>This node's records of elements.</summary>
     public LocalElements Local { get; }

@@ -92,6 +92,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>An estimate of the memory that collections take at this node, in bytes.</summary>
     public long CollectionBytes => _jobs.Cache.Bytes;
 
+    /// <summary>The number of times that a collection was loaded again after an eviction.</summary>
+    public long CollectionReloads => _jobs.Reloads.Count;
+
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }
 
@@ -164,6 +167,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         {
             _copies.Trees,
             _healing.Sweeper,
+            _jobs.Cache,
             _jobs.Tidier,
             _jobs.VoteUpkeep,
             _jobs.VoteRefill,

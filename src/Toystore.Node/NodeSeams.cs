@@ -76,6 +76,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
     public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
 
+    /// <summary>The heap from which collections borrow more memory; null to borrow none, so that a run can be repeated.</summary>
+    public IHeap? Heap { get; init; }
+
     /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
     public long OpenBytesMax { get; init; } = 2 * MemoryShares.OfProcess.Collections;
 

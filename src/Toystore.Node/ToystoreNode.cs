@@ -282,6 +282,7 @@ public sealed partial class ToystoreNode
             new NodeSeams(store, network, _time, seed, _logger)
             {
                 Meter = meter,
+                Heap = new ProcessHeap(),
                 RunAside = OwnThread.RunAsync,
                 ThreadsAside = Math.Max(2, Environment.ProcessorCount / 2),
                 Events = _events,

@@ -1,24 +1,79 @@
 using Toystore.Core;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Collections;
 
 /// <summary>
-/// The collections that this node has in memory. Beyond the bound, those are evicted that were used longest ago. The last one stays
-/// whatever its size, and so does one that is being loaded or awaits its first use. While loads alone exceed the bound, only the earliest
-/// of them goes on. Safe to call from any thread.
+/// The collections that this node has in memory. Beyond its capacity, it evicts some. The one that was used last stays whatever its size,
+/// and so does one that is being loaded or awaits its first use. While loads lack room, only the earliest of them goes on. Safe to call
+/// from any thread.
 /// </summary>
-/// <param name="bytesMax">The bound of the memory.</param>
-internal sealed class CollectionCache(long bytesMax)
+/// <param name="share">The memory that the cache has in any case, in bytes.</param>
+/// <param name="heap">The heap from which it borrows more (<see cref="CacheCapacity"/>); null if it borrows nothing.</param>
+/// <param name="reloads">The count of the collections that had to be loaded again.</param>
+/// <param name="time">The clock.</param>
+internal sealed partial class CollectionCache(long share, IHeap? heap, CollectionReloads reloads, TimeProvider time) : IBackgroundJob
 {
-    // Guards the four fields below.
+    private static readonly TimeSpan BetweenMeasurements = TimeSpan.FromMilliseconds(20);
+
+    // Guards all fields.
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, LinkedListNode<Entry>> _byKey = [];
-    private readonly LinkedList<Entry> _byUse = [];
     private readonly List<(CachedCollection Cached, TaskCompletionSource Ended)> _growing = []; // large loads, the earliest first
+    private readonly CacheCapacity? _borrowing = heap is null ? null : new(share, heap, time);
+    private readonly long _share = share;
+    private readonly TimeProvider _time = time;
+    private CachedCollection? _lastUsed;
+    private ITimer? _timer;
+    private bool _isMeasurementDue;
+    private long _capacity = share;
     private long _bytes;
 
     /// <summary>An estimate of the memory in use, in bytes.</summary>
-    public long Bytes => Volatile.Read(ref _bytes);
+    public long Bytes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _bytes;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Start()
+    {
+        lock (_lock)
+        {
+            _timer = _borrowing is null ? null : _time.CreateTimer(_ => FitToHeap(), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _timer?.Dispose();
+            _timer = null;
+            return default;
+        }
+    }
+
+    /// <summary>Measures the heap, evicts what no longer fits, and returns the capacity in bytes.</summary>
+    public long FitToHeap()
+    {
+        lock (_lock)
+        {
+            _capacity = _borrowing?.Measure(_bytes, _evictedBytes) ?? _share;
+
+            // Borrowed memory has to be given back even while no collection is used.
+            _isMeasurementDue = _bytes > _share && _timer?.Change(BetweenMeasurements, Timeout.InfiniteTimeSpan) == true;
+            Trim();
+            return _capacity;
+        }
+    }
 
     /// <summary>Returns a collection; null if it is not here.</summary>
     public CachedCollection? Find(Key key)
@@ -32,13 +87,19 @@ internal sealed class CollectionCache(long bytesMax)
     /// <summary>Adds a collection, in the place of any other of its key.</summary>
     public void Add(CachedCollection cached)
     {
+        Trace? trace;
         lock (_lock)
         {
             Forget(cached.Key);
-            _byKey[cached.Key] = cached.Entry = _byUse.AddLast(new Entry(cached, 0));
+            trace = TakeTrace(cached.Key);
+            _byKey[cached.Key] = cached.Entry = new(new Entry(cached, 0, 0, trace?.Bytes ?? 0));
+            Use(cached, promotes: trace?.UsedAt > _stable.First?.Value.UsedAt);
         }
 
-        NoteUse(cached);
+        if (trace is { } evicted && !cached.IsLoaded)
+        {
+            reloads.Note(evicted.Bytes, Volatile.Read(ref _capacity));
+        }
     }
 
     /// <summary>Notes that a collection was used, and may have grown. One that was evicted stays so: it has missed arrivals.</summary>
@@ -46,23 +107,21 @@ internal sealed class CollectionCache(long bytesMax)
     {
         lock (_lock)
         {
-            if (cached.Entry is not { } used)
-            {
-                return;
-            }
+            Use(cached, promotes: _stableBytes + cached.Memory <= StableBytesMax);
+        }
+    }
 
-            _bytes -= used.Value.Bytes;
-            used.Value = new Entry(cached, cached.Memory);
-            _bytes += used.Value.Bytes;
-            _byUse.Remove(used);
-            _byUse.AddLast(used);
-            for (var oldest = _byUse.First!; _bytes > bytesMax && oldest != used; )
+    /// <summary>
+    /// Notes that a job will run again once it has all of these collections. If several are on probation, each load could evict another of
+    /// them for ever, so they become stable.
+    /// </summary>
+    public void KeepTogether(List<CachedCollection> needed)
+    {
+        lock (_lock)
+        {
+            if (needed.Count(cached => cached.Entry?.List != _stable) > 1)
             {
-                (var evicted, oldest) = (oldest.Value.Cached, oldest.Next!);
-                if (evicted.Loading.IsCompleted && !IsGrowing(evicted))
-                {
-                    Forget(evicted.Key);
-                }
+                needed.ForEach(cached => Use(cached, promotes: true));
             }
         }
     }
@@ -118,20 +177,45 @@ internal sealed class CollectionCache(long bytesMax)
         }
     }
 
+    private void Use(CachedCollection cached, bool promotes)
+    {
+        if (cached.Entry is not { } node)
+        {
+            return;
+        }
+
+        _lastUsed = cached;
+        Place(node, isStable: promotes || node.List == _stable);
+        if (_bytes > _share && !_isMeasurementDue)
+        {
+            FitToHeap();
+        }
+        else
+        {
+            Trim();
+        }
+    }
+
     // Returns the end of the load that this one has to wait for; null if there is room, or if it is the earliest.
     private Task? LoadBefore(CachedCollection cached)
     {
-        NoteUse(cached);
         lock (_lock)
         {
+            Use(cached, promotes: false);
             if (IndexOf(cached) < 0)
             {
                 _growing.Add((cached, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
             }
 
-            return _bytes > bytesMax && _growing[0].Cached != cached ? _growing[0].Ended.Task : null;
+            // Many loads at once must not push out the stable collections.
+            var wanted = _stableBytes + _growing.Take(IndexOf(cached) + 1).Sum(load => BytesWantedBy(load.Cached.Entry));
+            return Math.Max(_bytes, wanted) > _capacity && _growing[0].Cached != cached ? _growing[0].Ended.Task : null;
         }
     }
+
+    // Returns the memory that a load is expected to take beside what is stable already.
+    private long BytesWantedBy(LinkedListNode<Entry>? load) =>
+        load is null ? 0 : Math.Max(load.Value.Bytes, load.Value.EarlierBytes) - (load.List == _stable ? load.Value.Bytes : 0);
 
     private int IndexOf(CachedCollection cached) => _growing.FindIndex(load => load.Cached == cached);
 
@@ -139,12 +223,9 @@ internal sealed class CollectionCache(long bytesMax)
     {
         if (_byKey.Remove(key, out var node))
         {
-            _byUse.Remove(node);
+            Unlink(node);
             node.Value.Cached.Entry = null;
-            _bytes -= node.Value.Bytes;
+            _lastUsed = _lastUsed == node.Value.Cached ? null : _lastUsed;
         }
     }
-
-    /// <summary>A collection, with the memory that was last counted for it.</summary>
-    internal readonly record struct Entry(CachedCollection Cached, long Bytes);
 }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -42,6 +43,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     );
 
     private KeyScout? _scout; // null until a job has missed keys
+    private bool _hasKeptOpenKeys;
 
     private LeaderParts Parts => authority.Parts;
 
@@ -185,6 +187,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             attempts.OpenUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
             if (!await TryOpenAsync(job, outcome.Missing, attempts))
             {
+                KeepCollections(request, job, outcome.Missing);
                 return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
             }
         }
@@ -259,11 +262,30 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         Parts.Coordination.Counters.CountLookups(Keys.Lookups);
     }
 
+    // Tells the cache which collections a job needs in its next round. A script may need any open one, unless other slots share the round.
+    private void KeepCollections(JobRequest request, Job job, IReadOnlyList<Key> missing)
+    {
+        HashSet<Key> needed = [.. job.Keys, .. missing];
+        if (job.MayUseOtherKeys && !request.Batch.IsShared && !_hasKeptOpenKeys)
+        {
+            _hasKeptOpenKeys = true;
+            foreach (var open in Keys.Keys)
+            {
+                needed.Add(open.Key);
+            }
+        }
+
+        Parts.Cache.KeepTogether([
+            .. needed.Select(key => (Keys.IfOpen(key) as StoredKey)?.Cached ?? Parts.Cache.Find(key)).OfType<CachedCollection>(),
+        ]);
+    }
+
     // Returns NeedsKeys if this round may open the keys that a job has missed, and otherwise the job's outcome.
     private JobOutcome CheckMissing(JobRequest request, Job job, IReadOnlyList<Key> missing)
     {
         if (opened.HasFailedToOpen(missing))
         {
+            KeepCollections(request, job, missing);
             return JobOutcome.NextRound;
         }
 

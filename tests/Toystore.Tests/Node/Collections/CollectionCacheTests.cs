@@ -1,13 +1,21 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Commands;
 using Toystore.Node.Collections;
 
 namespace Toystore.Tests.Node.Collections;
 
-public sealed class CollectionCacheTests
+public sealed class CollectionCacheTests : IAsyncDisposable
 {
     private const int Megabyte = 1_000_000;
 
-    private readonly CollectionCache _cache = new(5 * Megabyte);
+    private readonly CollectionCache _cache = new(
+        5 * Megabyte,
+        heap: null,
+        new(NullLogger.Instance, TimeProvider.System),
+        TimeProvider.System
+    );
+
+    public ValueTask DisposeAsync() => _cache.DisposeAsync();
 
     [Fact]
     public void Loads_go_on_side_by_side_and_evict_what_is_not_being_loaded()

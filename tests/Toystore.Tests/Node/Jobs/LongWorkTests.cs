@@ -65,14 +65,14 @@ public sealed class LongWorkTests
             await cluster.StartAsync(0);
             _holdsAside = true;
             var client = new ClientState();
-            var (rank, behind) = (RunAsync(cluster, client, "zrank {t} m0"), RunAsync(cluster, client, "incr {t}n"));
+            var (pop, behind) = (RunAsync(cluster, client, "zremrangebyrank {t} 0 0"), RunAsync(cluster, client, "incr {t}n"));
             var second = RunAsync(cluster, new ClientState(), "zrank {t} m1");
             await cluster.PassAsync(20_000);
             Assert.Equal("1", await RunAsync(cluster, new ClientState(), "incr {t}n"));
             Assert.IsType<WriteOutcome.Done>(await cluster[0].UpdateAsync("{t}n", new Update.Add(1)));
-            Assert.False(rank.IsCompleted || behind.IsCompleted || second.IsCompleted);
+            Assert.False(pop.IsCompleted || behind.IsCompleted || second.IsCompleted);
             Assert.Single(_aside)();
-            Assert.Equal(("0", "3", "1"), (await rank, await behind, await second));
+            Assert.Equal(("1", "3", "0"), (await pop, await behind, await second));
         });
 
     [Theory]

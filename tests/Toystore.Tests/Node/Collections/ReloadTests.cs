@@ -1,0 +1,72 @@
+using Toystore.Core;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>A node with twelve large lists, and memory for eight. Each page of a load takes 100 ms.</summary>
+public sealed class ReloadTests
+{
+    private const int Lists = 12;
+    private const int Stable = 7;
+    private const int Items = 2500; // of 250 bytes: 0.9 MB of memory
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Lists)]
+    public void Pushes_to_all_lists_reload_only_those_that_do_not_fit(int atOnce) =>
+        Run(async cluster =>
+        {
+            for (var pass = 1; pass <= 4; pass++)
+            {
+                var before = cluster.Nodes[0].Engine.CollectionReloads;
+                foreach (var lists in Enumerable.Range(0, Lists).Chunk(atOnce))
+                {
+                    var lengths = await Task.WhenAll(lists.Select(list => cluster.AskAsync(0, $"rpush list{list} x")));
+                    Assert.All(lengths, length => Assert.Equal($"{Items + pass}", length));
+                }
+
+                Assert.InRange(cluster.Nodes[0].Engine.CollectionReloads - before, Lists - 8, Lists - Stable + (atOnce > 1 ? 2 : 0));
+            }
+        });
+
+    [Theory]
+    [InlineData("exists list7 list8 list9", 3)]
+    [InlineData("eval return(redis.call('llen','list7')+redis.call('llen','list8')+redis.call('llen','list9')) 1 list7", 3 * Items)]
+    public void A_job_gets_all_of_its_lists_at_once_while_the_stable_ones_are_busy(string request, int reply) =>
+        Run(async cluster =>
+        {
+            var job = cluster.AskAsync(0, request);
+            await Task.WhenAll(Enumerable.Range(0, Stable).Select(KeepBusyAsync));
+            Assert.Equal($"{reply}", await job);
+            Assert.InRange(cluster.Nodes[0].Engine.CollectionReloads, 3, Lists);
+
+            async Task KeepBusyAsync(int list)
+            {
+                while (!job.IsCompleted)
+                {
+                    await cluster.AskAsync(0, $"llen list{list}");
+                    await cluster.PassAsync(20);
+                }
+            }
+        });
+
+    private static void Run(Func<TestCluster, Task> scenario) =>
+        TestCluster.Run(
+            new ClusterShape(1, 1, 1, 1)
+            {
+                Level = ClusterLevel.Newest,
+                Seams = static seams => seams with { CollectionCacheBytes = 7_600_000 },
+            },
+            async cluster =>
+            {
+                var items = string.Join(' ', Enumerable.Repeat(new string('x', 250), Items));
+                for (var list = 0; list < Lists; list++)
+                {
+                    Assert.Equal($"{Items}", await cluster.AskAsync(0, $"rpush list{list} {items}"));
+                }
+
+                cluster.Nodes[0].Store.Paging = () => cluster.PassAsync(100);
+                await scenario(cluster);
+            }
+        );
+}
