@@ -50,6 +50,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on all Redis commands share one order, and the topology has settings.</summary>
     public const int OfOneOrder = 7;
 
+    /// <summary>The level from which on a small collection is stored in the record of its key.</summary>
+    public const int OfPackedCollections = 7;
+
     /// <summary>The newest level that this release knows.</summary>
     public const int Newest = 7;
 

@@ -45,6 +45,7 @@ internal sealed class JobParts
                 basis.Wheel
             ),
             Streams = streams,
+            Packing = seams.Packing,
             Releases = new HoldReleases(parts),
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
@@ -113,7 +114,7 @@ internal sealed class JobParts
         if (change.HadHead || change.HasHead)
         {
             Leader.Wake(change.Key);
-            if (!change.HasHead || change.HasSiblings)
+            if (change.HasSiblings || !(change.HasHead || change.WasWhollyPacked))
             {
                 Tidier.Note(change.Key);
             }

@@ -6,6 +6,7 @@ using Toystore.Core.Agreement;
 using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Membership;
@@ -78,6 +79,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>The heap from which collections borrow more memory; null to borrow none, so that a run can be repeated.</summary>
     public IHeap? Heap { get; init; }
+
+    /// <inheritdoc cref="PackingLimits"/>
+    public PackingLimits Packing { get; init; } = PackingLimits.Default;
 
     /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
     public long OpenBytesMax { get; init; } = 2 * MemoryShares.OfProcess.Collections;

@@ -22,7 +22,7 @@ internal sealed class RequestParts
             peers,
             copies.Replica,
             hints,
-            new MissedShares(basis.Cluster, peers, hints, basis.Limits, seams.PromptHintsMax, seams.Time),
+            new MissedShares(basis.Cluster, peers, copies.Replica, hints, basis.Limits, seams.PromptHintsMax, seams.Time),
             basis.Wheel,
             new Hedging(seams.Time),
             new PeerChoice(peers, leaders, new Laggards(hints, seams.Time), basis.Random),

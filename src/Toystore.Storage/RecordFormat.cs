@@ -45,10 +45,11 @@ public static class RecordFormat
         in PlainContainer container,
         ReadOnlySpan<byte> type,
         ReadOnlySpan<byte> value,
-        Span<byte> record
+        Span<byte> record,
+        ReadOnlySpan<byte> packed = default
     )
     {
-        ContainerCodec.Write(container, type, value, record[RecordFrame.HeaderLength..]);
+        ContainerCodec.Write(container, type, value, record[RecordFrame.HeaderLength..], packed);
         RecordFrame.Seal(key, Kind, (byte)RecordFlags.None, record);
     }
 
@@ -56,14 +57,16 @@ public static class RecordFormat
     internal static ReadOnlyMemory<byte> ContainerIn(ReadOnlyMemory<byte> record) => record[RecordFrame.HeaderLength..];
 
     /// <summary>
-    /// Reads a record, or the head of a large one, as a plain container. Returns false if it is none, is damaged, or may lack something.
+    /// Reads a record, or the head of a large one, as a plain container. Returns false if it is none, is damaged, or may lack something,
+    /// and for a large record with packed elements.
     /// </summary>
     internal static bool TryDecodePlain(in StoreKey key, ReadOnlySpan<byte> record, out PlainContainer container)
     {
         Unsafe.SkipInit(out container);
         return TryOpen(key.Place, key.Key.Span, record, out var payload, out var flags)
             && flags == RecordFlags.None
-            && PlainContainer.TryRead(record[payload], out container);
+            && PlainContainer.TryRead(record[payload], out container)
+            && (record[0] == Kind || container.Packed.Length == 0);
     }
 
     /// <summary>

@@ -52,7 +52,20 @@ public static class Admissions
             }
         }
 
-        return Admission.Taken;
+        return isPresent || incoming.Packed.IsEmpty || KnowsOldElements(held, incoming, newest, mark) ? Admission.Taken : Admission.Stale;
+    }
+
+    private static bool KnowsOldElements(in VersionView held, in VersionView incoming, Dot newest, HybridTime mark)
+    {
+        foreach (var element in incoming.Packed)
+        {
+            if (element.Dot != newest && element.Dot.Time <= mark && !Knows(held, element.Dot) && !held.Packed.Has(element.Dot))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     // A dot below the floor is no proof that this member has seen it.

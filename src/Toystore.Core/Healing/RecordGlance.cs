@@ -18,11 +18,13 @@ public ref struct RecordGlance : IContainerVisitor
     private bool _endsOrLost;
     private UnixTime? _shownUntil; // the latest expiry of those values that expire
     private bool _showsForEver;
+    private bool _hasHead;
+    private PackedRange _packed;
 
     private RecordGlance(KeyHash key) => _key = key;
 
     /// <summary>The hash of the record's versions, as in <see cref="VersionsHash.Of(KeyHash, Container)"/>.</summary>
-    public readonly VersionsHash Versions => VersionsHash.End(_hash, _versions);
+    public readonly VersionsHash Versions => VersionsHash.End(_hash, _versions + _packed.Count, _packed.Digest);
 
     /// <summary>The highest reading that the record's context lists or covers.</summary>
     public HybridTime Listed { get; private set; }
@@ -30,7 +32,7 @@ public ref struct RecordGlance : IContainerVisitor
     /// <summary>The condition under which something of the record may be swept.</summary>
     public readonly GlanceSweep Sweep =>
         _entries > EntriesMax ? GlanceSweep.Unclear
-        : _versions == 0 || _unnamed != 0 ? GlanceSweep.WhenListed
+        : _versions == 0 || _unnamed != 0 || (_packed.Count > 0 && !_hasHead) ? GlanceSweep.WhenListed
         : _versions == 1 && !_endsOrLost ? GlanceSweep.Never
         : GlanceSweep.Unclear;
 
@@ -50,7 +52,9 @@ public ref struct RecordGlance : IContainerVisitor
     public static bool TryRead(KeyHash key, ReadOnlySpan<byte> bytes, out RecordGlance glance)
     {
         glance = new RecordGlance(key);
-        return ContainerCodec.TryWalk(bytes, ref glance);
+        var isSound = ContainerCodec.TryWalkAll(bytes, ref glance, out var packed);
+        glance._packed = packed;
+        return isSound;
     }
 
     void IContainerVisitor.Begin(HybridTime floor, int entries, int versions)
@@ -67,6 +71,7 @@ public ref struct RecordGlance : IContainerVisitor
     {
         _hash = VersionsHash.Next(_hash, version.Dot);
         _unnamed &= version.Entry < _entries ? ~(1UL << version.Entry) : ulong.MaxValue;
+        _hasHead |= version.Kind == ValueKind.Collection;
         _endsOrLost |= version.Kind == ValueKind.Tombstone || version.ExpiresAt is not null;
         Shows = TreeChange.UntilOf(version.Kind, version.ExpiresAt); // the last version is the last write
         if (version.Kind is not (ValueKind.Tombstone or ValueKind.Element))

@@ -29,12 +29,14 @@ public readonly record struct VersionsHash(ulong Value)
             hash = Next(hash, sibling.Dot);
         }
 
-        return End(hash, siblings.Length);
+        return End(hash, siblings.Length + container.Packed.Count, container.Packed.Digest);
     }
 
     /// <summary>Returns the hash of a plain container's version.</summary>
     internal static VersionsHash Of(KeyHash key, in PlainContainer container) =>
-        container.HasVersion ? End(Next(Begin(key), container.Dot), 1) : default;
+        container.HasVersion
+            ? End(Next(Begin(key), container.Dot), 1 + container.Packed.Count, container.Packed.Digest)
+            : End(Begin(key), container.Packed.Count, container.Packed.Digest);
 
     /// <summary>
     /// Begins a hash that is computed dot by dot: call <see cref="Next"/> for every dot in order, then <see cref="End"/>.
@@ -44,22 +46,22 @@ public readonly record struct VersionsHash(ulong Value)
     /// <summary>Adds a dot to a hash.</summary>
     internal static ulong Next(ulong hash, Dot dot) => SplitMix.Mix(hash ^ DotHash.Of(dot));
 
-    /// <summary>Ends a hash, after this many dots.</summary>
-    internal static VersionsHash End(ulong hash, int versions)
+    /// <summary>Ends a hash, given the number of siblings and packed elements, and the digest of the latter.</summary>
+    internal static VersionsHash End(ulong hash, int versions, ulong packed)
     {
         if (versions == 0)
         {
             return default;
         }
 
-        hash = SplitMix.Mix(hash ^ (ulong)versions);
+        hash = SplitMix.Mix(hash ^ (ulong)versions ^ packed);
         return new VersionsHash(hash == 0 ? 1 : hash);
     }
 
     /// <summary>True if both containers hold the same versions: compares the dots themselves, so it is never wrong by chance.</summary>
     public static bool AreSame(Container left, Container right)
     {
-        if (left.Siblings.Length != right.Siblings.Length)
+        if (left.Siblings.Length != right.Siblings.Length || !left.Packed.IsSameAs(right.Packed))
         {
             return false;
         }

@@ -22,19 +22,21 @@ namespace Toystore.Core.Versions;
 /// The context's floor covers all writes up to a reading without listing them: each is live here or was replaced. Once the floor has passed
 /// all that a container lists, tombstones carry no more information, and are swept.
 /// </para>
+/// <para>The elements of a small collection are live versions too, but are kept apart from the siblings, in <see cref="Packed"/>.</para>
 /// <para>Invariant: the context covers every live dot. Siblings are sorted by dot, ascending. Immutable.</para>
 /// </remarks>
 public sealed class Container
 {
     /// <summary>The container of a key of which nothing is known.</summary>
-    public static readonly Container Empty = new([], default);
+    public static readonly Container Empty = new([], default, PackedElements.None);
 
     private readonly Sibling[] _siblings;
 
-    private Container(Sibling[] siblings, VersionVector context)
+    private Container(Sibling[] siblings, VersionVector context, PackedElements packed)
     {
         _siblings = siblings;
         Context = context;
+        Packed = packed;
     }
 
     /// <summary>The live values, ascending by dot: the last one wins where one must.</summary>
@@ -43,11 +45,19 @@ public sealed class Container
     /// <summary>Every write that this container has seen.</summary>
     public VersionVector Context { get; }
 
+    /// <summary>The live elements of a small collection.</summary>
+    internal PackedElements Packed { get; }
+
     /// <summary>The cluster level that this container needs: below it, the container is neither stored nor sent.</summary>
     public int Level
     {
         get
         {
+            if (!Packed.IsEmpty)
+            {
+                return ClusterLevel.OfPackedCollections;
+            }
+
             var level = ClusterLevel.First;
             foreach (var sibling in _siblings)
             {
@@ -64,7 +74,7 @@ public sealed class Container
     }
 
     /// <summary>True if the container is empty: it knows of no write above the floor, and no write below it is live.</summary>
-    public bool IsEmpty => _siblings.Length == 0 && Context.Entries.IsEmpty;
+    public bool IsEmpty => _siblings.Length == 0 && Context.Entries.IsEmpty && Packed.IsEmpty;
 
     /// <summary>True if something was written, and all of it was deleted.</summary>
     public bool IsTombstone
@@ -84,14 +94,14 @@ public sealed class Container
     }
 
     /// <summary>
-    /// A hash of the live dots, tombstones included, in no order: equal for two containers that hold the same siblings (to 2^-64), whatever
+    /// A hash of the live dots, tombstones included, in no order: equal for two containers that hold the same versions (to 2^-64), whatever
     /// their contexts. 0 without live dots, so that a deleted key differs from one that was never written.
     /// </summary>
     public ulong Digest
     {
         get
         {
-            var digest = 0UL;
+            var digest = Packed.Digest;
             foreach (var sibling in _siblings)
             {
                 digest ^= DotHash.Of(sibling.Dot);
@@ -102,10 +112,15 @@ public sealed class Container
     }
 
     /// <summary>Returns the container of a key without a record, in a slot with this floor.</summary>
-    public static Container Absent(HybridTime floor) => floor.Value == 0 ? Empty : new Container([], VersionVector.UpTo(floor));
+    public static Container Absent(HybridTime floor) =>
+        floor.Value == 0 ? Empty : new Container([], VersionVector.UpTo(floor), PackedElements.None);
 
     /// <summary>Creates a container from these parts, without copying them. False if they break the invariant.</summary>
-    internal static bool TryCreate(Sibling[] siblings, VersionVector context, out Container container)
+    internal static bool TryCreate(Sibling[] siblings, VersionVector context, out Container container) =>
+        TryCreate(siblings, context, PackedElements.None, out container);
+
+    /// <summary>Creates a container with packed elements, whose dots the context has to cover. False as for one without.</summary>
+    internal static bool TryCreate(Sibling[] siblings, VersionVector context, PackedElements packed, out Container container)
     {
         container = Empty;
         for (var i = 0; i < siblings.Length; i++)
@@ -120,7 +135,7 @@ public sealed class Container
             }
         }
 
-        container = context.IsEmpty ? Empty : new Container(siblings, context);
+        container = context.IsEmpty ? Empty : new Container(siblings, context, packed);
         return true;
     }
 
@@ -128,7 +143,7 @@ public sealed class Container
     /// Returns this container with the knowledge that a slot's floor adds: every write up to <paramref name="floor"/> is live here or was
     /// replaced. Returns itself if it knows that already.
     /// </summary>
-    public Container Under(HybridTime floor) => floor <= Context.Floor ? this : new Container(_siblings, Context.Under(floor));
+    public Container Under(HybridTime floor) => floor <= Context.Floor ? this : new Container(_siblings, Context.Under(floor), Packed);
 
     /// <summary>
     /// Returns the smallest container that knows what both know: commutative, associative, idempotent. A value stays live if both hold it,
@@ -142,12 +157,12 @@ public sealed class Container
         }
 
         var (shared, onlyHere, onlyThere) = Unite(other, default);
-        if (shared + onlyHere == _siblings.Length && onlyThere == 0 && Context.Covers(other.Context))
+        if (shared + onlyHere == _siblings.Length && onlyThere == 0 && Context.Covers(other.Context) && KeepsPackedWith(other))
         {
             return this;
         }
 
-        if (shared + onlyThere == other._siblings.Length && onlyHere == 0 && other.Context.Covers(Context))
+        if (shared + onlyThere == other._siblings.Length && onlyHere == 0 && other.Context.Covers(Context) && other.KeepsPackedWith(this))
         {
             return other;
         }
@@ -155,14 +170,20 @@ public sealed class Container
         var count = shared + onlyHere + onlyThere;
         Sibling[] merged = count == 0 ? [] : new Sibling[count];
         Unite(other, merged);
-        return new Container(merged, Context.Join(other.Context));
+        return new Container(merged, Context.Join(other.Context), Packed.Merge(Context, other.Packed, other.Context));
     }
 
     /// <summary>
     /// Returns this container after a write by a client that had seen <paramref name="seen"/>: the write replaces what that covers, and is
     /// concurrent with the rest. The dot must be new to both, or the write would be acknowledged but never live.
     /// </summary>
-    public Container Put(Sibling sibling, VersionVector seen)
+    public Container Put(Sibling sibling, VersionVector seen) => Put(sibling, seen, packed: null);
+
+    /// <summary>
+    /// Returns this container after a write that may keep some of the packed elements that it has seen, and add others. Elements that it
+    /// has not seen stay, and those that were removed here meanwhile do not come back.
+    /// </summary>
+    internal Container Put(Sibling sibling, VersionVector seen, PackedWrite? packed)
     {
         Invariant.Require(!Context.Covers(sibling.Dot) && !seen.Covers(sibling.Dot), "a dot is minted once, and above every floor");
 
@@ -190,14 +211,15 @@ public sealed class Container
         }
 
         siblings[count] = sibling;
-        return new Container(siblings, Context.Join(seen).With(sibling.Dot));
+        var written = packed?.At(sibling.Dot) ?? PackedElements.None;
+        return new Container(siblings, Context.Join(seen).With(sibling.Dot), written.Merge(seen, Packed, Context));
     }
 
     /// <summary>
     /// Returns this container without versions that no client will see again: tombstones, values that expired before
     /// <paramref name="expired"/> and, where the last write wins, the versions that lost. Sweeps nothing before the floor has passed all
     /// writes listed here: then every owner has them, and no dot is needed to say that they are gone. Returns itself if there is nothing to
-    /// sweep.
+    /// sweep. Packed elements go with the last head.
     /// </summary>
     /// <remarks>
     /// A tombstone or an expired value stays as long as there is an earlier value: last-write-wins would show that value again. Nor is a
@@ -205,6 +227,14 @@ public sealed class Container
     /// write it deletes, and the record would look absent while it still knows something that others do not (docs/protocols/floors.md).
     /// </remarks>
     public Container Swept(UnixTime expired, bool lastWriteWins)
+    {
+        var swept = WithSiblingsSwept(expired, lastWriteWins);
+        return Packed.IsEmpty || !Context.Entries.IsEmpty || swept.Has(ValueKind.Collection)
+            ? swept
+            : new Container(swept._siblings, Context, PackedElements.None).WithSiblingsSwept(expired, lastWriteWins);
+    }
+
+    private Container WithSiblingsSwept(UnixTime expired, bool lastWriteWins)
     {
         // A tombstone or an expired value beside a counter says that the counter's own value has gone, whichever has the later dot.
         if (!Context.Entries.IsEmpty || HasVisibleCounter(expired))
@@ -234,8 +264,10 @@ public sealed class Container
             }
         }
 
-        return kept.Count == _siblings.Length ? this : new Container([.. kept], Context);
+        return kept.Count == _siblings.Length ? this : new Container([.. kept], Context, Packed);
     }
+
+    private bool KeepsPackedWith(Container other) => Packed.Survives(Context, other.Packed, other.Context);
 
     private bool HasHead(UnixTime now, bool isVisible) =>
         Has(ValueKind.Collection)
@@ -246,7 +278,7 @@ public sealed class Container
 
     /// <summary>Returns this container without some versions, which the floor has passed and which no owner will show again.</summary>
     internal Container Without(Predicate<Sibling> isGone) =>
-        new(Array.FindAll(_siblings, sibling => sibling.Dot.Time > Context.Floor || !isGone(sibling)), Context);
+        new(Array.FindAll(_siblings, sibling => sibling.Dot.Time > Context.Floor || !isGone(sibling)), Context, Packed);
 
     /// <summary>True if a live version is of this kind.</summary>
     internal bool Has(ValueKind kind)
@@ -279,7 +311,7 @@ public sealed class Container
             bare[i] = new Sibling(_siblings[i].Dot, default, null, _siblings[i].ExpiresAt, null, _siblings[i].Kind);
         }
 
-        return new Container(bare, Context);
+        return new Container(bare, Context, PackedElements.WithoutValues(Packed.Bytes.Span));
     }
 
     /// <summary>Returns this container with other bytes for the values, one for each sibling in order; a tombstone has none.</summary>
@@ -292,11 +324,12 @@ public sealed class Container
             siblings[i] = _siblings[i].WithValue(values[i]);
         }
 
-        return new Container(siblings, Context);
+        return new Container(siblings, Context, Packed);
     }
 
     /// <inheritdoc/>
-    public override string ToString() => "[" + string.Join(", ", _siblings.Select(s => s.Dot)) + "] " + Context;
+    public override string ToString() =>
+        "[" + string.Join(", ", _siblings.Select(s => s.Dot)) + "] " + Context + (Packed.IsEmpty ? "" : $" and {Packed.Count} packed");
 
     /// <summary>
     /// Merges the two sorted lists of siblings: counts the siblings that stay live, and writes them to <paramref name="merged"/> unless

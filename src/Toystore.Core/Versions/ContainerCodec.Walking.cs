@@ -12,8 +12,13 @@ public static partial class ContainerCodec
     /// nothing.
     /// </summary>
     public static bool TryWalk<TVisitor>(ReadOnlySpan<byte> bytes, ref TVisitor visitor)
+        where TVisitor : struct, IContainerVisitor, allows ref struct => TryWalkAll(bytes, ref visitor, out _);
+
+    /// <summary>Walks a container as <see cref="TryWalk"/> does, and finds its packed elements, which the visitor is not shown.</summary>
+    internal static bool TryWalkAll<TVisitor>(ReadOnlySpan<byte> bytes, ref TVisitor visitor, out PackedRange packed)
         where TVisitor : struct, IContainerVisitor, allows ref struct
     {
+        packed = default;
         if (
             !TryReadHead(bytes, out var at, out var floor)
             || !TryReadVarint(bytes, ref at, out var actors)
@@ -25,7 +30,12 @@ public static partial class ContainerCodec
 
         var table = bytes.Slice(at, actors * ActorBytes);
         at += table.Length;
-        if (!IsTable(table, floor) || !TryReadVarint(bytes, ref at, out var count) || count > (bytes.Length - at) / SiblingBytesMin)
+        if (
+            !IsTable(table, floor)
+            || !TryFindPacked(bytes, table, floor, ref at, out packed)
+            || !TryReadVarint(bytes, ref at, out var count)
+            || count > (bytes.Length - at) / SiblingBytesMin
+        )
         {
             return false;
         }
@@ -49,6 +59,44 @@ public static partial class ContainerCodec
         }
 
         return at == bytes.Length;
+    }
+
+    private static bool TryFindPacked(
+        ReadOnlySpan<byte> bytes,
+        ReadOnlySpan<byte> table,
+        HybridTime floor,
+        ref int at,
+        out PackedRange packed
+    )
+    {
+        packed = default;
+        if (bytes[0] <= WithFloor)
+        {
+            return true;
+        }
+
+        if (!TryReadVarint(bytes, ref at, out var length) || length == 0 || length > bytes.Length - at)
+        {
+            return false;
+        }
+
+        var reader = new PackedReader(bytes.Slice(at, length));
+        var (count, digest) = (0, 0UL);
+        for (var last = reader.Current; reader.MoveNext(); last = reader.Current)
+        {
+            var dot = reader.Current.Dot;
+            if (!reader.IsSoundAfter(last) || (dot != last.Dot && dot.Time > floor && dot.Time > ReadingOf(table, dot.Actor)))
+            {
+                return false;
+            }
+
+            count++;
+            digest ^= reader.Current.Hash;
+        }
+
+        packed = new PackedRange(at, length, count, digest);
+        at += length;
+        return reader.IsWhole;
     }
 
     private static bool TryWalkSibling(
@@ -77,7 +125,7 @@ public static partial class ContainerCodec
             || time > seen.Time
             || kind > ValueKind.Counter
             || has > HasAll
-            || (index == actors && IsListed(table, seen.Actor))
+            || (index == actors && ReadingOf(table, seen.Actor) != default)
         )
         {
             return false;
@@ -161,18 +209,26 @@ public static partial class ContainerCodec
         return true;
     }
 
-    private static bool IsListed(ReadOnlySpan<byte> table, ActorId actor)
+    // Returns 0 if the table does not list the actor.
+    private static HybridTime ReadingOf(ReadOnlySpan<byte> table, ActorId actor)
     {
         for (var at = 0; at < table.Length; at += ActorBytes)
         {
             if (ReadActor(table[at..]) == actor)
             {
-                return true;
+                return ReadDot(table[at..]).Time;
             }
         }
 
-        return false;
+        return default;
     }
+}
+
+/// <summary>The place of the <see cref="PackedElements"/> in an encoded container, with their count and digest.</summary>
+internal readonly record struct PackedRange(int Start, int Length, int Count, ulong Digest)
+{
+    /// <summary>Returns the encoded elements, given the bytes of the container.</summary>
+    public ReadOnlySpan<byte> In(ReadOnlySpan<byte> container) => container.Slice(Start, Length);
 }
 
 /// <summary>Computes <see cref="Container.Digest"/> from the bytes of a container.</summary>
@@ -187,8 +243,8 @@ public struct DigestOfBytes : IContainerVisitor
     public static bool TryRead(ReadOnlySpan<byte> bytes, out ulong digest)
     {
         var visitor = default(DigestOfBytes);
-        var isWhole = ContainerCodec.TryWalk(bytes, ref visitor);
-        digest = visitor._digest;
+        var isWhole = ContainerCodec.TryWalkAll(bytes, ref visitor, out var packed);
+        digest = visitor._digest ^ packed.Digest;
         return isWhole;
     }
 
@@ -236,8 +292,8 @@ public struct LastWriteOfBytes : IContainerVisitor
     public static bool TryRead(ReadOnlySpan<byte> bytes, out WalkedVersion last, out ulong digest)
     {
         var visitor = default(LastWriteOfBytes);
-        var isWhole = ContainerCodec.TryWalk(bytes, ref visitor);
-        (last, digest) = (visitor._last, visitor._digest);
+        var isWhole = ContainerCodec.TryWalkAll(bytes, ref visitor, out var packed);
+        (last, digest) = (visitor._last, visitor._digest ^ packed.Digest);
         return isWhole;
     }
 

@@ -11,8 +11,9 @@ namespace Toystore.Core.Versions;
 /// </summary>
 /// <remarks>
 /// <code>
-/// u8 version = 1, or 2 if there is a floor: then u64 floor (not 0)
+/// u8 version = 1, or 2 if there is a floor: then u64 floor (not 0); 3 and 4 are the same with packed elements
 /// varint actors,   then each: u64 node, u64 generation, u64 reading seen of it (above the floor), ascending
+/// [varint length (not 0), the packed elements: see PackedElement; from cluster level 7 on]
 /// varint siblings, then each: varint actor, u64 reading (not 0), u8 kind,
 ///                             u8 has (1 expiry, 2 content type, 4 request id, 8 content encoding: from cluster level 2 on),
 ///                             [i64 expiry, ms], [u8 length, UTF-8 content type], [16 bytes request id],
@@ -26,6 +27,7 @@ public static partial class ContainerCodec
 {
     private const byte WithoutFloor = 1;
     private const byte WithFloor = 2;
+    private const byte PlusPacked = 2;
     private const int FloorBytes = 8;
     private const int ActorIdBytes = 16;
     private const int ActorBytes = ActorIdBytes + 8;
@@ -40,7 +42,7 @@ public static partial class ContainerCodec
     public static int SizeOf(Container container)
     {
         VersionView view = container;
-        var size = (long)SizeOfContext(view);
+        var size = (long)SizeOfContext(view, container.Packed.Bytes.Length);
         foreach (var sibling in container.Siblings)
         {
             size += SizeOfVersion(view, sibling.Dot, sibling.ExpiresAt);
@@ -58,7 +60,7 @@ public static partial class ContainerCodec
     public static int Write(Container container, Span<byte> to)
     {
         VersionView view = container;
-        var at = WriteContext(view, to);
+        var at = WriteContext(view, container.Packed.Bytes.Span, to);
         foreach (var sibling in container.Siblings)
         {
             at += WriteSibling(sibling, view, to[at..]);
@@ -71,18 +73,24 @@ public static partial class ContainerCodec
     internal static int SizeOf(in PlainContainer container)
     {
         var view = container.View;
-        return SizeOfContext(view)
+        return SizeOfContext(view, container.Packed.Length)
             + SizeOfVersion(view, container.Dot, container.ExpiresAt)
             + container.TypeLength
             + VarintSize(container.ValueLength)
             + container.ValueLength;
     }
 
-    /// <summary>Writes a plain container that has a version, with its encoded content type and the bytes of its value.</summary>
-    internal static void Write(in PlainContainer container, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, Span<byte> to)
+    /// <summary>Writes a plain container that has a version, with the bytes of its parts.</summary>
+    internal static void Write(
+        in PlainContainer container,
+        ReadOnlySpan<byte> type,
+        ReadOnlySpan<byte> value,
+        Span<byte> to,
+        ReadOnlySpan<byte> packed = default
+    )
     {
         var view = container.View;
-        var at = WriteContext(view, to);
+        var at = WriteContext(view, packed, to);
         at += WriteVersion(view, container.Dot, container.Kind, container.ExpiresAt, type.IsEmpty ? 0 : HasContentType, to[at..]);
         type.CopyTo(to[at..]);
         at += type.Length;
@@ -128,6 +136,7 @@ public static partial class ContainerCodec
             return false;
         }
 
+        var table = span.Slice(at, actors * ActorBytes);
         var entries = new Dot[actors];
         for (var i = 0; i < actors; i++, at += ActorBytes)
         {
@@ -139,6 +148,7 @@ public static partial class ContainerCodec
 
         if (
             !VersionVector.TryFromSorted(floor, entries, out var context)
+            || !TryFindPacked(span, table, floor, ref at, out var found)
             || !TryReadVarint(span, ref at, out var count)
             || count > (span.Length - at) / SiblingBytesMin
         )
@@ -155,7 +165,11 @@ public static partial class ContainerCodec
             }
         }
 
-        if (!Container.TryCreate(siblings, context, out container))
+        var packed =
+            found.Length == 0 ? PackedElements.None
+            : values.IsEmpty ? PackedElements.WithoutValues(found.In(span))
+            : new PackedElements(values.Slice(found.Start, found.Length), found.Count, found.Digest);
+        if (!Container.TryCreate(siblings, context, packed, out container))
         {
             container = Container.Empty;
             return false;
@@ -168,9 +182,9 @@ public static partial class ContainerCodec
     private static bool TryReadHead(ReadOnlySpan<byte> from, out int at, out HybridTime floor)
     {
         (at, floor) = (1, default);
-        if (from.IsEmpty || from[0] != WithFloor)
+        if (from.IsEmpty || from[0] is not (WithFloor or WithFloor + PlusPacked))
         {
-            return !from.IsEmpty && from[0] == WithoutFloor;
+            return !from.IsEmpty && from[0] is WithoutFloor or WithoutFloor + PlusPacked;
         }
 
         if (from.Length < 1 + FloorBytes)
@@ -192,14 +206,15 @@ public static partial class ContainerCodec
         new(new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(from)), BinaryPrimitives.ReadUInt64LittleEndian(from[8..]));
 
     // The bytes before the first version.
-    private static int SizeOfContext(in VersionView view) =>
+    private static int SizeOfContext(in VersionView view, int packedBytes) =>
         1
         + (view.Floor.Value == 0 ? 0 : FloorBytes)
         + VarintSize(view.Entries.Length)
         + (ActorBytes * view.Entries.Length)
+        + (packedBytes == 0 ? 0 : VarintSize(packedBytes) + packedBytes)
         + VarintSize(view.LiveCount);
 
-    private static int WriteContext(in VersionView view, Span<byte> to)
+    private static int WriteContext(in VersionView view, ReadOnlySpan<byte> packed, Span<byte> to)
     {
         var at = 0;
         to[at++] = view.Floor.Value == 0 ? WithoutFloor : WithFloor;
@@ -215,6 +230,14 @@ public static partial class ContainerCodec
             WriteActor(entry.Actor, to[at..]);
             BinaryPrimitives.WriteUInt64LittleEndian(to[(at + ActorIdBytes)..], entry.Time.Value);
             at += ActorBytes;
+        }
+
+        if (!packed.IsEmpty)
+        {
+            to[0] += PlusPacked;
+            at += WriteVarint(to[at..], packed.Length);
+            packed.CopyTo(to[at..]);
+            at += packed.Length;
         }
 
         return at + WriteVarint(to[at..], view.LiveCount);
@@ -404,10 +427,14 @@ public static partial class ContainerCodec
 /// <summary>Interns the content types and encodings that nearly every value has, so that reading one allocates no string.</summary>
 internal static class MediaTypes
 {
+    /// <summary>The content type of a head whose collection has no element records, for readers that skip values.</summary>
+    public const string OfPackedHead = "p";
+
     private static readonly (byte[] Utf8, string Text)[] Common =
     [
         .. new[]
         {
+            OfPackedHead,
             "application/octet-stream",
             "application/json",
             "text/plain",

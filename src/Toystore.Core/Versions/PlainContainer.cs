@@ -39,6 +39,9 @@ internal struct PlainContainer : IContainerVisitor
     /// <summary>The length of the live version's content type as it is encoded, with the byte for its length; 0 if it has none.</summary>
     public int TypeLength { get; private set; }
 
+    /// <summary>The packed elements in the bytes that the live version was read from.</summary>
+    public PackedRange Packed { get; private set; }
+
     /// <summary>True if a version is live.</summary>
     public readonly bool HasVersion => _versions == 1;
 
@@ -54,14 +57,16 @@ internal struct PlainContainer : IContainerVisitor
     public static bool TryRead(ReadOnlySpan<byte> bytes, out PlainContainer container)
     {
         container = default;
-        return ContainerCodec.TryWalk(bytes, ref container) && container is { _count: <= EntriesMax, _versions: <= 1 };
+        var isSound = ContainerCodec.TryWalkAll(bytes, ref container, out var packed);
+        container.Packed = packed;
+        return isSound && container is { _count: <= EntriesMax, _versions: <= 1 };
     }
 
-    /// <summary>Converts a container. False if it is not plain.</summary>
+    /// <summary>Converts a container. False if it is not plain, or has packed elements.</summary>
     public static bool TryFrom(Container whole, out PlainContainer container)
     {
         container = default;
-        if (whole.Siblings.Length > 1 || !whole.Context.Entries.TryCopyTo(container._entries))
+        if (whole.Siblings.Length > 1 || !whole.Packed.IsEmpty || !whole.Context.Entries.TryCopyTo(container._entries))
         {
             return false;
         }
@@ -151,18 +156,20 @@ internal struct PlainContainer : IContainerVisitor
     }
 
     /// <summary>
-    /// Replaces the live version by one whose writer has seen the whole context, as <see cref="Container.Put"/> does. Requires
-    /// <see cref="HasRoom"/>.
+    /// Replaces the live version by one whose writer has seen the whole context, as <see cref="Container.Put(Sibling, VersionVector)"/>
+    /// does. Requires <see cref="HasRoom"/>.
     /// </summary>
     public void Put(in Dot dot, ValueKind kind, int valueLength, UnixTime? expiresAt, int typeLength)
     {
         Invariant.Require(!View.Covers(dot) && TryCover(dot), "a dot is minted once, above every floor, and has room");
         Hold(dot, kind, expiresAt, valueLength, typeLength);
+        Packed = default;
     }
 
     /// <summary>
     /// Merges a container whose version is new here and replaces this one's, as <see cref="Container.Merge"/> does. False for any other
-    /// container, or if the contexts together are too long; this one is of no use then.
+    /// container, or if the contexts together are too long; this one is of no use then. If either has packed elements, the caller has to
+    /// check <see cref="PackedElements.AreNext"/>.
     /// </summary>
     public bool TryMerge(in PlainContainer newer)
     {
@@ -178,6 +185,7 @@ internal struct PlainContainer : IContainerVisitor
         }
 
         Hold(newer._dot, newer.Kind, newer.ExpiresAt, newer.ValueLength, newer.TypeLength);
+        Packed = newer.Packed;
         return true;
     }
 

@@ -8,6 +8,7 @@ internal readonly ref struct VersionView
 {
     private readonly ReadOnlySpan<Sibling> _siblings;
     private readonly ReadOnlySpan<Dot> _dots;
+    private readonly PackedElements? _packed;
 
     public VersionView(HybridTime floor, ReadOnlySpan<Dot> entries, ReadOnlySpan<Dot> live)
     {
@@ -16,11 +17,12 @@ internal readonly ref struct VersionView
         _dots = live;
     }
 
-    private VersionView(VersionVector context, ReadOnlySpan<Sibling> siblings)
+    private VersionView(VersionVector context, ReadOnlySpan<Sibling> siblings, PackedElements? packed)
     {
         Floor = context.Floor;
         Entries = context.Entries;
         _siblings = siblings;
+        _packed = packed;
     }
 
     /// <summary>The floor of the context (<see cref="VersionVector.Floor"/>).</summary>
@@ -29,7 +31,10 @@ internal readonly ref struct VersionView
     /// <summary>The entries of the context (<see cref="VersionVector.Entries"/>).</summary>
     public ReadOnlySpan<Dot> Entries { get; }
 
-    /// <summary>The number of live dots.</summary>
+    /// <summary>The packed elements. The view of a plain container has none.</summary>
+    public PackedElements Packed => _packed ?? PackedElements.None;
+
+    /// <summary>The number of live dots, without those of packed elements.</summary>
     public int LiveCount => _siblings.Length + _dots.Length;
 
     /// <summary>The highest reading that the context lists or covers.</summary>
@@ -50,9 +55,9 @@ internal readonly ref struct VersionView
     /// <summary>The reading up to which the context covers every dot of an actor: at least the floor.</summary>
     public HybridTime this[ActorId actor] => VersionVector.IndexOf(Entries, actor) is >= 0 and var at ? Entries[at].Time : Floor;
 
-    public static implicit operator VersionView(Container container) => new(container.Context, container.Siblings);
+    public static implicit operator VersionView(Container container) => new(container.Context, container.Siblings, container.Packed);
 
-    public static implicit operator VersionView(VersionVector context) => new(context, default);
+    public static implicit operator VersionView(VersionVector context) => new(context, default, null);
 
     /// <summary>Returns a live dot, in ascending order.</summary>
     public Dot LiveAt(int index) => _dots.IsEmpty ? _siblings[index].Dot : _dots[index];

@@ -10,14 +10,14 @@ namespace Toystore.Node.Collections;
 /// its slot, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
 /// </summary>
 /// <param name="key">The key of the collection.</param>
-/// <param name="generations">The generations whose elements it has.</param>
+/// <param name="generations">The generations whose element records it has.</param>
 /// <param name="collection">The elements.</param>
 /// <param name="since">The number of the topology in which the slot last changed. Records may have been dropped under a later one.</param>
 internal sealed class CachedCollection(Key key, ulong[] generations, Collection collection, ulong since)
 {
     private const int ArrivalsMin = 4096;
     private const int ElementsOfArrival = 8; // a load reads about so many elements in the time of one quorum read
-    private const int BytesOfEntry = 700;
+    private const int BytesOfEntry = 750;
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
@@ -25,7 +25,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The key of the collection.</summary>
     public Key Key { get; } = Key.From(key.Span.ToArray()); // the bytes of a request may be part of a large frame
 
-    /// <summary>The generations whose elements it has.</summary>
+    /// <summary>The generations whose element records it has.</summary>
     public ulong[] Generations => generations;
 
     /// <summary>The elements.</summary>
@@ -34,10 +34,13 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The records of the elements.</summary>
     public ElementRecords Records { get; } = new(key);
 
+    /// <summary>The packed elements in <see cref="Collection"/>. There are none while records are being loaded.</summary>
+    public PackedOverlay Packed { get; set; } = PackedOverlay.None;
+
     /// <summary>An estimate of the memory that all of it takes, in bytes.</summary>
     public long Memory => BytesOfEntry + (2 * Key.Length) + collection.Memory;
 
-    /// <summary>The sum of the stamps of the stored elements.</summary>
+    /// <summary>The sum of the stamps of the element records.</summary>
     public ulong Digest { get; private set; }
 
     /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
@@ -75,7 +78,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     /// <summary>True if this is of use for a head, in a slot that last changed in this topology.</summary>
     public bool Suits(CollectionHead head, ulong slotSince) =>
-        since == slotSince && head.Type == collection.Type && head.Generations.AsSpan().SequenceEqual(generations);
+        since == slotSince && head.Type == collection.Type && head.RecordGenerations.AsSpan().SequenceEqual(generations);
 
     /// <summary>
     /// Notes that the record of an element was written by somebody else. Returns false if a new load would be cheaper than reading them.
@@ -99,6 +102,23 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         }
 
         return Find(record) is { } element ? element.Dot == last && values == 1 + (element.EarlierDots?.Length ?? 0) : values == 0;
+    }
+
+    /// <summary>Adds the packed elements of the key's record to the collection, in the place of any earlier ones.</summary>
+    public void ShowPacked(PackedElements packed, CollectionHead head)
+    {
+        if (!Packed.IsOf(packed, head))
+        {
+            HidePacked();
+            Packed = PackedOverlay.AddTo(collection, packed, head);
+        }
+    }
+
+    /// <summary>Leaves only the elements of records in the collection.</summary>
+    public void HidePacked()
+    {
+        Packed.RemoveFrom(collection);
+        Packed = PackedOverlay.None;
     }
 
     /// <summary>Takes in what a record holds.</summary>

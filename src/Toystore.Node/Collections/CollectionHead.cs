@@ -18,8 +18,21 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 {
     private const byte Format = 1;
     private const byte FormatWithEnd = ExpiringFields.HeadFormat;
+    private const byte HasDigest = 1;
+    private const byte ListsRecords = 2;
 
-    /// <summary>The sum of the stamps of all elements; null if the writer may not have known them all.</summary>
+    /// <summary>
+    /// The generations of the element records that show, ascending; none if all elements are packed (docs/protocols/packed.md, rule 7).
+    /// </summary>
+    public ulong[] RecordGenerations { get; init; } = Generations;
+
+    /// <summary>For each of <see cref="RecordGenerations"/>, the one of <see cref="Generations"/> that it lives and ends with.</summary>
+    public ulong[] Parents { get; init; } = Generations;
+
+    /// <summary>True if some elements may have records of their own.</summary>
+    public bool HasRecords => RecordGenerations.Length > 0;
+
+    /// <summary>The sum of the stamps of all element records; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }
 
     /// <summary>
@@ -62,14 +75,11 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         var from = new ByteReader(version.Value);
         var format = from.U8();
         from.Require(format is Format or FormatWithEnd);
-        var (type, hasDigest, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.Bool(), from.U64());
+        var (type, flags, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.U8(HasDigest | ListsRecords), from.U64());
         var (awaitsUntil, expirySetAt) = (new HybridTime(from.Number()), new UnixTime((long)from.Number()));
-        var generations = new ulong[from.Count(sizeof(ulong))];
-        for (var index = 0; index < generations.Length; index++)
-        {
-            generations[index] = from.U64();
-        }
-
+        var generations = ReadGenerations(ref from);
+        var ofRecords = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
+        var parents = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
         var expiresAt =
             format == Format ? version.ExpiresAt
             : from.Number() is > 0 and var moment ? new UnixTime((long)moment)
@@ -77,12 +87,29 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         Invariant.Require(from.IsWhole && generations.Length > 0, "a head whose checksum holds can be read");
         return new CollectionHead(type, generations)
         {
-            Digest = hasDigest ? digest : null,
+            RecordGenerations = ofRecords,
+            Parents = parents,
+            Digest = (flags & HasDigest) != 0 ? digest : null,
             AwaitsUntil = awaitsUntil,
             ExpiresAt = expiresAt,
             FieldsEndAt = format == Format ? null : version.ExpiresAt,
             ExpirySetAt = expirySetAt,
         };
+    }
+
+    /// <summary>True if a version is a head without <see cref="HasRecords"/>. Does not need its value.</summary>
+    public static bool IsWhollyPacked(Sibling version) => version is { Kind: ValueKind.Collection, ContentType: MediaTypes.OfPackedHead };
+
+    /// <summary>Returns a new collection with the packed elements of this head's record.</summary>
+    public Collection Unpack(Container record)
+    {
+        var collection = new Collection(Type);
+        foreach (var element in PackedOverlay.Decode(record.Packed, Generations))
+        {
+            collection.Replace(null, element);
+        }
+
+        return collection;
     }
 
     /// <summary>True if the collection has not expired.</summary>
@@ -91,18 +118,20 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()
     {
-        var bytes = new ArrayBufferWriter<byte>(40 + (Generations.Length * sizeof(ulong)));
+        var bytes = new ArrayBufferWriter<byte>(40 + ((Generations.Length + (2 * Parents.Length)) * sizeof(ulong)));
         var to = new ByteWriter(bytes);
         to.U8(FieldsEndAt is null ? Format : FormatWithEnd);
         to.U8((byte)Type);
-        to.Bool(Digest is not null);
+        var listsRecords = !RecordGenerations.AsSpan().SequenceEqual(Generations);
+        to.U8((byte)((Digest is null ? 0 : HasDigest) | (listsRecords ? ListsRecords : 0)));
         to.U64(Digest ?? 0);
         to.Number(AwaitsUntil.Value);
         to.Number((ulong)ExpirySetAt.Milliseconds);
-        to.Count(Generations.Length);
-        foreach (var generation in Generations)
+        Write(to, Generations);
+        if (listsRecords)
         {
-            to.U64(generation);
+            Write(to, RecordGenerations);
+            Write(to, Parents);
         }
 
         if (FieldsEndAt is not null)
@@ -110,7 +139,28 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             to.Number((ulong)(ExpiresAt?.Milliseconds ?? 0));
         }
 
-        return new Value(bytes.WrittenMemory, null, (FieldsEndAt ?? ExpiresAt)?.ToDateTimeOffset());
+        return new Value(bytes.WrittenMemory, HasRecords ? null : MediaTypes.OfPackedHead, (FieldsEndAt ?? ExpiresAt)?.ToDateTimeOffset());
+    }
+
+    private static ulong[] ReadGenerations(ref ByteReader from)
+    {
+        var count = from.Count(sizeof(ulong));
+        var generations = count == 0 ? [] : new ulong[count];
+        for (var index = 0; index < count; index++)
+        {
+            generations[index] = from.U64();
+        }
+
+        return generations;
+    }
+
+    private static void Write(ByteWriter to, ulong[] generations)
+    {
+        to.Count(generations.Length);
+        foreach (var generation in generations)
+        {
+            to.U64(generation);
+        }
     }
 
     private static CollectionHead? OfSeveral(Container container, UnixTime now)
@@ -150,9 +200,17 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             .Distinct()
             .Order()
             .ToArray();
+        var ofRecords = heads
+            .SelectMany(static head => head.RecordGenerations.Zip(head.Parents, static (own, parent) => (Own: own, Parent: parent)))
+            .Where(each => generations.Contains(each.Parent))
+            .Distinct()
+            .Order()
+            .ToArray();
         return generations.Select(generation => LastExpiryOf(heads, generation)).MaxBy(static head => head.ExpirySetAt)! with
         {
             Generations = generations,
+            RecordGenerations = Array.ConvertAll(ofRecords, static each => each.Own),
+            Parents = Array.ConvertAll(ofRecords, static each => each.Parent),
             Digest = null,
             FieldsEndAt = null,
             AwaitsUntil = heads.Max(static head => head.AwaitsUntil),

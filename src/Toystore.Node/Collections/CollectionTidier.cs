@@ -336,7 +336,7 @@ internal sealed class CollectionTidier(
                 }
                 else if (CollectionHead.Read(version) is { } read)
                 {
-                    shown.UnionWith(read.Generations);
+                    shown.UnionWith(read.RecordGenerations);
                 }
             }
 

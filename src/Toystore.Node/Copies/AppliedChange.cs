@@ -16,6 +16,9 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>True if the record had the head of a collection before.</summary>
     public bool HadHead { get; init; }
 
+    /// <summary>True if the record had only one version before: the head of a collection without element records.</summary>
+    public bool WasWhollyPacked { get; init; }
+
     /// <summary>True if the record has the head of a collection now.</summary>
     public bool HasHead { get; init; }
 
@@ -37,6 +40,12 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>True if the record was written as a part of a set, as those of a round are.</summary>
     public bool IsOfSet { get; init; }
 
+    /// <summary>The length of the record in bytes; 0 if it has only tombstones or is gone.</summary>
+    public int Bytes { get; init; }
+
+    /// <summary>True if the store has not confirmed the write.</summary>
+    public bool HasFailed { get; init; }
+
     /// <summary>True if the record has several versions now.</summary>
     public bool HasSiblings { get; init; }
 
@@ -50,6 +59,7 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
         return new AppliedChange(key, last?.Dot ?? default, last?.Kind ?? ValueKind.Tombstone, origin)
         {
             HadHead = before.Has(ValueKind.Collection),
+            WasWhollyPacked = before.Siblings is [{ Kind: ValueKind.Collection, ContentType: MediaTypes.OfPackedHead }],
             HasHead = after.Has(ValueKind.Collection),
             FieldExpiresAt = ExpiringFields.ExpiryOf(after) ?? default,
             HasSiblings = after.Siblings.Length > 1,

@@ -42,7 +42,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         var arrival = new Arrival(IsForeign: true, incoming.Dot, Stamp: 0) { Since = SinceUnder(begun, place) };
         var theirs = incoming.View;
         mint.Observe(theirs, now);
-        return Admit(place, held.View, theirs, ClusterLevel.First, arrival) == CopyRefusal.None && held.TryMerge(incoming);
+        var level = incoming.Kind == ValueKind.Collection ? ClusterLevel.OfPackedCollections : ClusterLevel.First;
+        return Admit(place, held.View, theirs, level, arrival) == CopyRefusal.None && held.TryMerge(incoming);
     }
 
     /// <summary>
@@ -89,8 +90,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     }
 
     /// <summary>
-    /// Returns the container that a write becomes if it is chosen: its version alone, and what that replaces. Refuses the write if this
-    /// node's copy has a value that it was not computed from.
+    /// Returns the container that a write becomes if it is chosen: its version, its packed elements, and what they replace. Refuses the
+    /// write if this node's copy has a value that it was not computed from.
     /// </summary>
     public LocalWrite Draft(Container held, in ClientWrite write)
     {
@@ -100,10 +101,11 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         }
 
         var seen = write.Covers is Coverage.Seen or Coverage.Read ? write.Seen : write.Seen.Join(held.Context);
+        seen = write.Replaces == default ? seen : seen.With(write.Replaces);
         mint.Observe(held.Context);
         var dot = mint.MintForVote(seen);
         Invariant.Require(dot.Actor != mint.Actor, "voted records have an actor of their own (atomic.md, rule 11)");
-        return LocalWrite.Kept(Container.Empty.Put(SiblingOf(write, dot), seen), dot) with { Seen = seen };
+        return LocalWrite.Kept(Container.Empty.Put(SiblingOf(write, dot), seen, write.Packed), dot) with { Seen = seen };
     }
 
     // Adds what a client has seen to a plain copy. False if the copy's value would stay beside the new one.
@@ -213,7 +215,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         mint.Observe(current.Context);
         mint.Observe(write.Above);
         var dot = mint.MintAbove(seen, mint.Now);
-        return LocalWrite.Kept(current.Put(SiblingOf(write, dot), seen), dot) with { Seen = seen };
+        return LocalWrite.Kept(current.Put(SiblingOf(write, dot), seen, write.Packed), dot) with { Seen = seen };
     }
 
     private static Sibling SiblingOf(in ClientWrite write, Dot dot) =>
@@ -258,6 +260,14 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             }
         }
 
+        foreach (var element in copy.Packed)
+        {
+            if (!read.Covers(element.Dot) && element.Dot != ownFirstTry)
+            {
+                return true;
+            }
+        }
+
         return false;
     }
 
@@ -267,12 +277,22 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     {
         foreach (var sibling in current.Siblings)
         {
-            if (sibling.Dot.Actor == write.Replaces.Actor && sibling.Dot.Time < write.Replaces.Time && !write.Seen.Covers(sibling.Dot))
+            if (IsErased(sibling.Dot))
+            {
+                return true;
+            }
+        }
+
+        foreach (var element in current.Packed)
+        {
+            if (IsErased(element.Dot))
             {
                 return true;
             }
         }
 
         return false;
+
+        bool IsErased(Dot dot) => dot.Actor == write.Replaces.Actor && dot.Time < write.Replaces.Time && !write.Seen.Covers(dot);
     }
 }

@@ -78,6 +78,9 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
     /// <summary>The kind of the value, if there is one.</summary>
     public ValueKind Kind { get; init; }
 
+    /// <summary>The packed elements that go with a head; null to drop all that the write covers.</summary>
+    public PackedWrite? Packed { get; init; }
+
     bool ICopyChange.IsNew => true;
 
     bool ICopyChange.Completes => false;

@@ -48,6 +48,8 @@ internal sealed partial class Replica
         private PlainContainer _copy;
         private TreeChange _tree;
         private Dot _replaced; // the dot of that copy before the write
+        private bool _hadHead;
+        private bool _wasWhollyPacked;
 
         /// <summary>The durability of all writes.</summary>
         public Durability Durability => durability;
@@ -79,11 +81,13 @@ internal sealed partial class Replica
                 return hasJoined =
                     replica.HintStore?.HasInherited(place.Slot) != true
                     && TryRead(place, write.Value.Length)
+                    && !_hadHead
                     && replica.Rules.TryApply(place, ref _copy, write, _begun!, _now)
                     && Add(
                         place,
                         _peeked.AsSpan(0, ContainerCodec.WriteType(write.Details?.ContentType, _peeked)),
                         write.Value.Span,
+                        packed: default,
                         isNew: true
                     );
             }
@@ -99,7 +103,9 @@ internal sealed partial class Replica
         {
             if (
                 !PlainContainer.TryRead(container, out var incoming)
-                || incoming is not { HasVersion: true, Kind: <= ValueKind.Tombstone, ValueLength: <= ValueBytesMax }
+                || incoming is not { HasVersion: true, Kind: <= ValueKind.Collection }
+                || incoming.ValueLength + incoming.Packed.Length > ValueBytesMax
+                || (incoming.Kind != ValueKind.Collection && incoming.Packed.Length > 0)
                 || ContainerCodec.SizeOf(incoming) != container.Length // it has more than a plain container keeps
                 || !TryEnter(place)
             )
@@ -110,10 +116,16 @@ internal sealed partial class Replica
             var hasJoined = false;
             try
             {
+                var packed = incoming.Packed.In(container);
                 return hasJoined =
                     TryRead(place, incoming.ValueLength)
+                    && (
+                        (packed.IsEmpty && _copy.Packed.Length == 0)
+                        || PackedElements.AreNext(PackedOfCopy(), packed, incoming.View, incoming.Dot)
+                    )
+                    && !(_hadHead && replica.ReportsExpired(_tree, incoming.Dot)) // watchers need the value of that head
                     && replica.Rules.TryMerge(place, ref _copy, incoming, _begun!, _now)
-                    && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], isNew: false);
+                    && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], packed, isNew: false);
             }
             finally
             {
@@ -263,11 +275,13 @@ internal sealed partial class Replica
                 _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
                 : _latest is not { } underway ? replica.TryReadPlain(place, valueBytes, _peeked, out _copy)
                 : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
-            isPlain = isPlain && _copy.Kind <= ValueKind.Tombstone; // the end of a collection has to be reported as that
+            isPlain = isPlain && _copy.Kind <= ValueKind.Collection;
             if (isPlain)
             {
                 var hash = StoreOrder.HashOf(place.Key);
                 _replaced = _copy.Dot;
+                _hadHead = _copy.Kind == ValueKind.Collection;
+                _wasWhollyPacked = _hadHead && _copy.TypeLength > 0;
                 _tree = new TreeChange(place.Slot, hash, VersionsHash.Of(hash, _copy), default)
                 {
                     Showed = TreeChange.UntilOf(_copy),
@@ -278,12 +292,15 @@ internal sealed partial class Replica
             return isPlain;
         }
 
-        private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, bool isNew)
+        private ReadOnlySpan<byte> PackedOfCopy() =>
+            _copy.Packed.In(RecordFormat.ContainerIn(_earlier >= 0 ? _members[_earlier].Record : _peeked).Span);
+
+        private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, ReadOnlySpan<byte> packed, bool isNew)
         {
             var length = RecordFormat.LengthOf(_copy);
             var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
             _recordsBytes += length;
-            RecordFormat.Encode(place, _copy, type, value, record.Span);
+            RecordFormat.Encode(place, _copy, type, value, record.Span, packed);
             var part = PartFor(replica.Store.PartOf(place.Slot));
             var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
             _parts[part]
@@ -305,8 +322,12 @@ internal sealed partial class Replica
                             ? default
                             : new(place.Key, _copy.Dot, _copy.Kind, isNew ? ChangeOrigin.Minted : ChangeOrigin.Arrived)
                             {
+                                HadHead = _hadHead,
+                                WasWhollyPacked = _wasWhollyPacked,
+                                HasHead = _copy.Kind == ValueKind.Collection,
                                 Showed = tree.Showed,
                                 Shows = tree.Shows,
+                                Bytes = _copy.Kind == ValueKind.Tombstone ? 0 : length,
                                 Expired = replica.ReportsExpired(tree, _copy.Dot) ? ReplacedCopy() : null,
                             },
                     },

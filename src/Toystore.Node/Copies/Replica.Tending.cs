@@ -215,6 +215,7 @@ internal sealed partial class Replica
 
     private static bool IsSmaller(Container swept, Container whole, HybridTime floor) =>
         swept.Siblings.Length < whole.Siblings.Length
+        || swept.Packed.Count < whole.Packed.Count
         || swept.Context.Entries.Length < whole.Context.Entries.Length
         || (swept.IsEmpty && swept.Context.Floor <= floor);
 

@@ -233,10 +233,11 @@ internal sealed partial class Replica(
         makesRoom =
             isNothing
             || next.Container.IsTombstone
-            || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection));
+            || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection) && !AddsPacked(before, after));
         byte[]? record = isNothing
             ? default
             : RecordFormat.Encode(place, next.Container, next.Unknowing ? RecordFlags.Incomplete : RecordFlags.None, Store.Level);
+        trace = trace with { Change = trace.Change with { Bytes = after.IsTombstone || after.IsEmpty ? 0 : record!.Length } };
         return new StoreChange(place, record, Delete: isNothing) { Tree = tree };
     }
 
@@ -260,8 +261,21 @@ internal sealed partial class Replica(
 
         if (trace.Change.Key.Length > 0)
         {
-            Applied?.Invoke(trace.Change);
+            Applied?.Invoke(trace.Change with { HasFailed = written != StoreWrite.Done });
         }
+    }
+
+    private static bool AddsPacked(Container before, Container after)
+    {
+        foreach (var version in after.Siblings)
+        {
+            if (!before.Context.Covers(version.Dot) && after.Packed.Has(version.Dot))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void Prefetch(StoreKey[] places)

@@ -60,7 +60,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     public HybridTime? SweepableAt(Key key, Container container)
     {
         var listed = container.Context.Floor;
-        var isStale = container.Siblings.IsEmpty;
+        var isStale = container.Siblings.IsEmpty || (!container.Packed.IsEmpty && !container.Has(ValueKind.Collection));
         foreach (var entry in container.Context.Entries)
         {
             listed = entry.Time > listed ? entry.Time : listed;

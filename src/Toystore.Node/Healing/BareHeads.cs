@@ -29,7 +29,7 @@ internal sealed class BareHeads(Action<Key> found)
             _slot = place.Slot;
         }
 
-        if (!IsFull && container.Has(ValueKind.Collection))
+        if (!IsFull && container.Has(ValueKind.Collection) && container.Packed.IsEmpty)
         {
             _heads.Add(place.Key);
         }

@@ -22,6 +22,7 @@ namespace Toystore.Node.Requests;
 internal sealed class MissedShares(
     CurrentCluster current,
     IPeers peers,
+    Replica replica,
     HintStore hintStore,
     NodeLimits limits,
     int promptMax,
@@ -166,6 +167,12 @@ internal sealed class MissedShares(
         {
             var arrival = new Arrival(IsForeign: true, request.Newest, Stamp: 0) { Since = cluster.Topology.SinceOf(Slot.Of(request.Key)) };
             var kept = await hintStore.KeepAsync(owner, request.Key, request.Container, request.Durability, counts: false, arrival);
+            if (kept.Refusal == CopyRefusal.Stale && await ReadAgainAsync(request, replica.StampOf(Slot.Of(request.Key))) is { } again)
+            {
+                arrival = arrival with { Stamp = again.Stamp };
+                kept = await hintStore.KeepAsync(owner, request.Key, again.Container, request.Durability, counts: false, arrival);
+            }
+
             if (await kept.Stored != StoreWrite.Done)
             {
                 hintStore.Miss(owner, Slot.Of(request.Key), 1);
@@ -183,20 +190,30 @@ internal sealed class MissedShares(
                 continue;
             }
 
-            if (
-                await peers.CallAsync(
-                    standIn,
-                    cluster.EpochOf(Slot.Of(request.Key), request.Container.Level),
-                    request,
-                    deadline,
-                    CancellationToken.None
-                ) is PeerReply.Stored
-            )
+            var reply = await SendAsync(standIn, request);
+            if (reply is PeerReply.Stale(var stamp) && await ReadAgainAsync(request, stamp) is { } again)
+            {
+                reply = await SendAsync(standIn, again);
+            }
+
+            if (reply is PeerReply.Stored)
             {
                 return true;
             }
         }
 
         return false;
+
+        ValueTask<PeerReply> SendAsync(NodeId to, PeerRequest.Store store) =>
+            peers.CallAsync(to, cluster.EpochOf(Slot.Of(store.Key), store.Container.Level), store, deadline, CancellationToken.None);
+    }
+
+    // Old dots, such as those of packed elements, have to be read after the receiver's stamp is known (floors.md, rule 9). Returns null
+    // if this node's copy lacks the write.
+    private async ValueTask<PeerRequest.Store?> ReadAgainAsync(PeerRequest.Store request, ulong stamp)
+    {
+        var (held, unknowing, _) = await replica.ReadRecordAsync(request.Key, CancellationToken.None);
+        var hasWrite = current.Now.Owns(Slot.Of(request.Key)) && !unknowing && held.Context.CoversEntriesOf(request.Container.Context);
+        return hasWrite ? request with { Container = held, Stamp = stamp } : null;
     }
 }

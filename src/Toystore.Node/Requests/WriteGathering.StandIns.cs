@@ -51,6 +51,11 @@ internal sealed partial class WriteGathering
         while (standIn != default)
         {
             var reply = await _parts.Peers.CallAsync(standIn, _epoch, request, _deadline, CancellationToken.None);
+            if (reply is PeerReply.Stale(var stamp))
+            {
+                reply = await SendAgainAsync(standIn, request, stamp);
+            }
+
             lock (_lock)
             {
                 switch (reply)

@@ -118,7 +118,7 @@ internal sealed partial class WriteGathering : Gathering
             _fold.AddStandInAsked(owner);
         }
 
-        _ = FollowInPlaceAsync(owner, storing);
+        _following = FollowInPlaceAsync(owner, storing);
     }
 
     /// <summary>
@@ -413,9 +413,12 @@ internal sealed partial class WriteGathering : Gathering
             await following;
         }
 
-        var held = await _parts.Replica.ReadRecordAsync(request.Key, CancellationToken.None);
+        var held =
+            _cluster.PositionOfSelf(_slot) >= 0
+                ? await _parts.Replica.ReadRecordAsync(request.Key, CancellationToken.None)
+                : new HeldContainer(await _parts.HintStore.ReadAsync(request.Key, CancellationToken.None), Unknowing: false);
         var reply =
-            _cluster.PositionOfSelf(_slot) < 0 || held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
+            held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
                 ? new PeerReply.Stale(stamp)
                 : await _parts.Peers.CallAsync(
                     node,

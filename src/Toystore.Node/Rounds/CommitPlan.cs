@@ -22,12 +22,21 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 {
     private const int ExpiredMax = 1000; // fields that one round removes beside its own writes
 
+    private static readonly Dictionary<Element, Element?> NothingReplaced = [];
+
     private List<PlannedWrite>? _elements;
     private List<PlannedWrite>? _deletes;
+    private List<PlannedWrite>? _drops;
     private List<IEnumerable<PlannedWrite>>? _leftovers;
+
+    /// <summary>The limits of packing.</summary>
+    public required PackingLimits Limits { get; init; }
 
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes { get; } = new(1);
+
+    /// <summary>True if <see cref="AddPostponedDrops"/> has to follow those writes.</summary>
+    public bool HasPostponedDrops { get; private set; }
 
     /// <summary>The messages to publish once the writes are done; null if there are none.</summary>
     public List<Change.Message>? Messages { get; private set; }
@@ -41,7 +50,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     /// </summary>
     public IEnumerable<PlannedWrite>? Leftovers => _leftovers?.SelectMany(static removals => removals);
 
-    /// <summary>The keys that have changed, each with its collection from now on; null if it has none.</summary>
+    /// <summary>The keys that have changed, each with its cached collection from now on; null if it has none.</summary>
     public List<(Key Key, CachedCollection? Cached)> Changed { get; } = new(1);
 
     /// <summary>
@@ -90,6 +99,51 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     }
 
     /// <summary>
+    /// Has the heads keep the packed elements that records replace, for a commit that may break off between the two (packed.md, rule 8).
+    /// <paramref name="includesRemoved"/>: true to keep removed elements too, since they may have moved to a key in a later write set.
+    /// </summary>
+    public void PostponeDrops(Keyspace keys, bool includesRemoved)
+    {
+        foreach (ref var planned in CollectionsMarshal.AsSpan(Writes))
+        {
+            if (planned.Write.Packed is not { } packed)
+            {
+                continue;
+            }
+
+            var (collection, drops, index) = (keys.IfOpen(planned.Key)!.Content.Collection!, packed.Drops.ToArray(), 0);
+            foreach (var element in packed.Read)
+            {
+                var waits = HasRecord(collection, element.Name) || (includesRemoved && collection.Find(element.Name) is null);
+                drops[index++] &= !waits;
+            }
+
+            if (!drops.AsSpan().SequenceEqual(packed.Drops))
+            {
+                planned = planned with { Write = planned.Write with { Packed = packed with { Drops = drops } }, Final = packed };
+                HasPostponedDrops = true;
+            }
+        }
+    }
+
+    /// <summary>Notes the dot that a write was stored with. If it has postponed drops, plans the second write of its head.</summary>
+    public void NoteStored(int index, Dot dot)
+    {
+        if (Writes[index] is { Final: { } final } first)
+        {
+            var second = first.Write with { Covers = Coverage.Seen, Replaces = dot, Packed = PackedWrite.Keeping(final.At(dot)) };
+            (_drops ??= []).Add(new PlannedWrite(first.Key, second));
+        }
+    }
+
+    /// <summary>Adds the postponed drops to <see cref="Writes"/>, once all others are stored.</summary>
+    public void AddPostponedDrops()
+    {
+        Writes.AddRange(CollectionsMarshal.AsSpan(_drops));
+        HasPostponedDrops = false;
+    }
+
+    /// <summary>
     /// Returns the test whether the collection in memory has the write of a record, once this node's disk shows it; null if the plan has no
     /// elements. Other owners may acknowledge long before that. A collection that is loaded meanwhile may lack the write.
     /// </summary>
@@ -110,6 +164,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
                 continue;
             }
 
+            stored.Cached?.Packed = stored.Overlay;
             stored.Cached?.Loads += 1; // from now on, a write that this node's disk shows late counts as an arrival
         }
 
@@ -140,6 +195,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             planned.Cached is { Entry: not null } cached && cached.Loads == planned.Loads;
     }
 
+    private static bool HasRecord(Collection collection, ReadOnlySpan<byte> name) =>
+        collection.Find(name) is { } element && !PackedOverlay.IsPacked(element);
+
     private static PlannedWrite Removal(ElementRecords records, Element element) => new(records.KeyOf(element), Covering(null, element));
 
     // A removal covers only the versions that were seen, so a concurrent write of the element stays.
@@ -158,32 +216,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void Add(StoredKey key)
     {
         var (old, collection) = (key.Cached, key.Content.Collection);
-        if (collection is not null && collection == old?.Collection)
+        if (collection is not null && collection == key.Found.Collection)
         {
-            foreach (var (named, before) in key.Replaced ?? [])
-            {
-                AddElement(old, before, collection.FindStored(named.Name.Span));
-            }
-
-            AddHead(key, old, key.Head!);
+            AddChanged(key, collection, key.Head!);
             return;
         }
 
         if (collection is { Count: > 0 })
         {
-            // The new collection enters the cache before it is stored, so that it misses no element that arrives meanwhile.
-            var created = new CachedCollection(key.Key, [random.Next()], collection, topology.SinceOf(Slot.Of(key.Key)))
-            {
-                IsLoaded = true,
-                WholeUnder = 0,
-            };
-            cache.Add(created);
-            foreach (var element in collection.All)
-            {
-                AddElement(created, old?.Collection.FindStored(element.Name.Span), element, isOfOther: true);
-            }
-
-            AddHead(key, created, new CollectionHead(collection.Type, created.Generations));
+            AddCreated(key, collection);
         }
         else
         {
@@ -197,11 +238,60 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         }
     }
 
-    // A name that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
+    private void AddChanged(StoredKey key, Collection collection, CollectionHead head)
+    {
+        var cached = key.Cached;
+        var packer = new Packer(Limits, key.Record.Packed, head, collection, key.Replaced);
+        foreach (var (named, before) in key.Replaced ?? NothingReplaced)
+        {
+            var (ofRecord, after) = (key.Overlay.RecordOf(before), collection.FindStored(named.NameSpan));
+            var needsRecord = ofRecord is not null || (after is not null && !packer.TryAdd(after, wasPacked: before is not null));
+            if (needsRecord)
+            {
+                // The collection's own generation could show records again that a concurrent write has deleted (packed.md, rule 7).
+                cached ??= BeginRecords(key, collection, [random.Next()]);
+                AddElement(cached, ofRecord, after);
+            }
+        }
+
+        AddHead(key, cached, head, packer.Finish());
+    }
+
+    private void AddCreated(StoredKey key, Collection collection)
+    {
+        var head = new CollectionHead(collection.Type, [random.Next()]) { RecordGenerations = [], Parents = [] };
+        var packer = new Packer(Limits, PackedElements.None, head, collection, changed: null);
+        var created = default(CachedCollection);
+        foreach (var element in collection.All)
+        {
+            if (!packer.TryAdd(element, wasPacked: false))
+            {
+                created ??= BeginRecords(key, collection, head.Generations);
+                AddElement(created, key.Overlay.RecordOf(key.Cached?.Collection.FindStored(element.NameSpan)), element, isOfOther: true);
+            }
+        }
+
+        AddHead(key, created, head, packer.Finish());
+    }
+
+    // A collection enters the cache before its first record is stored, so that it misses no element that arrives meanwhile.
+    private CachedCollection BeginRecords(StoredKey key, Collection collection, ulong[] generations)
+    {
+        var created = new CachedCollection(key.Key, generations, collection, topology.SinceOf(Slot.Of(key.Key)))
+        {
+            IsLoaded = true,
+            WholeUnder = 0,
+        };
+        cache.Add(created);
+        return created;
+    }
+
+    // A record that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
     private void AddLeftovers(CachedCollection old, Dictionary<Element, Element?> replaced, Collection? next)
     {
-        var ended = old.Collection.Stored.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values.OfType<Element>());
-        var removed = next is { Count: > 0 } ? ended.Where(element => next.Find(element.Name.Span) is null).ToList() : ended;
+        var stored = old.Collection.Stored.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values);
+        var ended = stored.Select(old.Packed.RecordOf).OfType<Element>();
+        var removed = next is { Count: > 0 } ? ended.Where(element => !HasRecord(next, element.NameSpan)).ToList() : ended;
         (_leftovers ??= []).Add(removed.Select(element => Removal(old.Records, element)));
     }
 
@@ -227,11 +317,23 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     }
 
     // The head of an empty collection stays as long as elements may arrive that it alone would show.
-    private void AddHead(StoredKey key, CachedCollection cached, CollectionHead head)
+    private void AddHead(StoredKey key, CachedCollection? cached, CollectionHead head, PackedWrite? packed)
     {
-        var awaitsUntil = head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
-        var (isWhole, awaits) = (cached.WholeUnder is not null, awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)]);
-        if (cached.Collection.Count == 0 && isWhole && !awaits)
+        var collection = key.Content.Collection!;
+        if (cached is not null && !head.HasRecords)
+        {
+            head = head with { RecordGenerations = cached.Generations, Parents = [head.Generations[0]] };
+            cached.Packed = packed is null ? PackedOverlay.None : PackedOverlay.Of(collection);
+        }
+        else if (cached is not null && packed is not null && packed.Drops.Contains(true))
+        {
+            cached.Packed = cached.Packed.After(collection);
+        }
+
+        var awaitsUntil = cached is null || head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
+        var isWhole = cached is null || cached.WholeUnder is not null;
+        var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)];
+        if (collection.Count == 0 && isWhole && !awaits)
         {
             AddKey(key, null, ValueKind.Bytes, null);
             return;
@@ -240,19 +342,19 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var expiresAt = key.Content.CollectionExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
         var next = head with
         {
-            Digest = isWhole ? cached.Digest : null,
+            Digest = isWhole ? cached?.Digest ?? 0 : null,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
-            FieldsEndAt = isWhole && !awaits && !(expiresAt <= cached.Collection.EndsAt) ? cached.Collection.EndsAt : null,
+            FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,
             ExpirySetAt =
                 expiresAt == head.ExpiresAt
                     ? head.ExpirySetAt
                     : new UnixTime(Math.Max(now.Milliseconds, head.ExpirySetAt.Milliseconds + 1)),
         };
-        AddKey(key, next.ToValue(), ValueKind.Collection, cached);
+        AddKey(key, next.ToValue(), ValueKind.Collection, cached, packed);
     }
 
-    private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached)
+    private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached, PackedWrite? packed = null)
     {
         Changed.Add((key.Key, cached));
         if (kind == ValueKind.Bytes && MergingCounter.Replacing(key.Record, value, HybridTime.At(now), now) is { } counter)
@@ -262,7 +364,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         // A key that the round has both created and removed needs a tombstone too, or WATCH would find its old version.
         var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
-        var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind };
+        var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind, Packed = packed };
         (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
     }
 }
@@ -278,6 +380,9 @@ internal sealed record PlannedWrite(Key Key, ClientWrite Write)
 
     /// <summary>The collection in memory that counts the write as stored; null if none does.</summary>
     public CachedCollection? Collection { get; init; }
+
+    /// <summary>The packed elements that a second write of this head has to leave; null if there is no second write.</summary>
+    public PackedWrite? Final { get; init; }
 
     /// <summary>Returns the place of the record, given its slot.</summary>
     public StoreKey PlaceIn(Slot slot) => new(StoreArea.Data, slot, Key);

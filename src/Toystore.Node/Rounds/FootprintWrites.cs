@@ -39,7 +39,9 @@ internal sealed class FootprintWrites(Keyspace keys)
             var key = set.Places[index].Key;
             if (_soleWriters.TryGetValue(key, out var footprint) && keys.IfOpen(key) is StoredKey stored)
             {
-                footprint.Changed[key] = new SoleWrite(stored.Record.Digest, DotHash.Of(set.Dots[index]));
+                var dot = set.Dots[index];
+                var packed = dot == default ? null : set.Writes[index].Packed?.At(dot);
+                footprint.Changed[key] = new SoleWrite(stored.Record.Digest, DotHash.Of(dot) ^ (packed?.Digest ?? 0));
             }
         }
     }

@@ -2,6 +2,8 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Voting;
@@ -38,7 +40,7 @@ internal sealed class JobChanges(
     private static readonly WriteOutcome PartlyStored = new WriteOutcome.Unknown(
         0,
         0,
-        "The write is too large for one batch, and only a part of it is known to be stored."
+        "The write takes several batches, and only a part of it is known to be stored."
     );
 
     private static readonly Reply Undone = Errors.Of(
@@ -166,13 +168,16 @@ internal sealed class JobChanges(
         }
     }
 
+    private static bool IsChangedOnWeakRead(OpenKey key) => key is StoredKey { Changes: > 0, Certainty: < Certainty.Strict };
+
     // Returns the number of writes from an index on that fit into one set.
     private static int CountOfSet(List<PlannedWrite> all, int first, out long bytes)
     {
         var count = 0;
         for (bytes = 0; first + count < all.Count && count < RecordsMax && bytes < SetBytesMax; count++)
         {
-            bytes += all[first + count].Key.Length + (all[first + count].Write.Value?.Bytes.Length ?? 0);
+            var (key, write) = all[first + count];
+            bytes += key.Length + (write.Value?.Bytes.Length ?? 0) + (write.Packed?.Size ?? 0);
         }
 
         return count;
@@ -210,8 +215,20 @@ internal sealed class JobChanges(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Ending> StoreAsync()
     {
-        _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology);
+        var packs = authority.Cluster.Topology.Level.Number >= ClusterLevel.OfPackedCollections;
+        _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology)
+        {
+            Limits = packs ? Parts.Packing : PackingLimits.None,
+        };
         _plan.Add(Keys);
+
+        // A voted write covers all earlier ones of this process, so it would erase the packed elements that its read has missed.
+        if (packs && authority.IsVoted && opened.Certainty < Certainty.Strict && Keys.Keys.Any(IsChangedOnWeakRead))
+        {
+            authority.DistrustOwnCopies();
+            return Ending.RunAgain;
+        }
+
         if (_plan.Leftovers is { } removals)
         {
             _leftovers = new Leftovers(removals.GetEnumerator());
@@ -220,12 +237,18 @@ internal sealed class JobChanges(
 
         var isKnown = _plan.KnownRecords();
         commit.AnnounceAfterwards(_plan.Events, _plan.Messages);
-        var receipts = commit.PrependReceipts(_plan.Writes, isOneSet: CountOfSet(_plan.Writes, 0, out _) == _plan.Writes.Count);
+        var isOneSet = CountOfSet(_plan.Writes, 0, out _) == _plan.Writes.Count;
+        if (!isOneSet || !authority.CommitsAtomically)
+        {
+            _plan.PostponeDrops(Keys, includesRemoved: !isOneSet);
+        }
+
+        var receipts = commit.PrependReceipts(_plan.Writes, isOneSet);
         while (_stored < _plan.Writes.Count)
         {
             _set = NextSet(isKnown, _stored == 0 ? receipts : 0);
             var ending = await commit.StoreAsync(_set);
-            if (ending.Kind == EndingKind.Decided || _stored + _set.Places.Length == _plan.Writes.Count)
+            if (ending.Kind == EndingKind.Decided || (_stored + _set.Places.Length == _plan.Writes.Count && !_plan.HasPostponedDrops))
             {
                 return ending;
             }
@@ -244,7 +267,15 @@ internal sealed class JobChanges(
             }
 
             NoteDots();
-            _stored += _set.Places.Length;
+            foreach (var dot in _set.Dots)
+            {
+                _plan.NoteStored(_stored++, dot);
+            }
+
+            if (_stored == _plan.Writes.Count)
+            {
+                _plan.AddPostponedDrops();
+            }
         }
 
         return FinishWithoutRecords();
@@ -264,7 +295,7 @@ internal sealed class JobChanges(
     {
         var all = _plan!.Writes;
         var count = receipts + CountOfSet(all, _stored + receipts, out var bytes);
-        var (places, writes) = (new StoreKey[count], new Copies.ClientWrite[count]);
+        var (places, writes) = (new StoreKey[count], new ClientWrite[count]);
         for (var index = 0; index < count; index++)
         {
             var planned = all[_stored + index];

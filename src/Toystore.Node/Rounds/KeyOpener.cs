@@ -78,42 +78,46 @@ internal sealed class KeyOpener(
             };
         }
 
-        var (isAlive, since) = (head.IsAlive(moment), cluster.Topology.SinceOf(slot));
-        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        var isAlive = head.IsAlive(moment);
+        var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot));
+        var isNewlyLoaded = cached is { IsLoaded: false };
+        if (cached is not null)
         {
-            cache.Add(cached = new CachedCollection(key, head.Generations, new Collection(head.Type), since));
+            var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
+            if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
+            {
+                return null;
+            }
+
+            cached.ShowPacked(record.Packed, head);
+            cached.Collection.HideExpired(moment);
         }
 
-        var wasLoaded = cached.IsLoaded;
-        var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
-        if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
-        {
-            return null;
-        }
-
-        cached.Collection.HideExpired(moment);
-        var isUntidy = cached.Collection is { Count: 0 } or { ExpiredCount: > 0 };
+        var collection = cached?.Collection ?? head.Unpack(record);
+        var digest = cached?.Digest ?? 0;
+        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
         if (isAlive && isUntidy)
         {
             tidier.Note(key);
         }
 
-        certainty = isAlive && cached.Collection.Count > 0 ? certainty : ifAbsent;
-        var isWhole = cached.WholeUnder is not null;
-        var content = isAlive ? new KeyContent(null, cached.Collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        certainty = isAlive && collection.Count > 0 ? certainty : ifAbsent;
+        var isWhole = cached is null || cached.WholeUnder is not null;
+        var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
         return new StoredKey(key, content, record, isAlive && !isWhole && certainty > Certainty.Sloppy ? Certainty.Alone : certainty)
         {
             Head = head,
             Cached = cached,
+            Overlay = cached?.Packed ?? PackedOverlay.None,
             IsPartial = !isWhole,
             IsUnread = !isAlive && certainty < Certainty.Sloppy,
             HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
             Transient = transient,
-            IsNewlyLoaded = !wasLoaded,
-            Version = VersionOf(record, isAlive, cached.Digest + (ulong)cached.Collection.ExpiredCount),
+            IsNewlyLoaded = isNewlyLoaded,
+            Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
 
             // An expired head is never swept while an earlier one without an expiry stands beside it.
-            IsUnsettled = isAlive ? head.Digest != cached.Digest || isUntidy : record.Siblings.Length > 1,
+            IsUnsettled = isAlive ? head.Digest != digest || isUntidy : record.Siblings.Length > 1,
         };
     }
 
@@ -244,6 +248,23 @@ internal sealed class KeyOpener(
     private Task<QuorumReading> HoldAgainAsync(ClusterSnapshot cluster, Key key, HoldName hold, QuorumReading unheld, Deadline deadline) =>
         new HoldingRead(parts, coordinator, cluster, key, hold) { OwnersUp = unheld.Answers }.RunAsync(deadline);
 
+    // Returns null for a collection without element records, which each round decodes from the record of its key.
+    private CachedCollection? CachedOf(Key key, CollectionHead head, ulong since)
+    {
+        if (!head.HasRecords)
+        {
+            cache.Remove(key);
+            return null;
+        }
+
+        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        {
+            cache.Add(cached = new CachedCollection(key, head.RecordGenerations, new Collection(head.Type), since));
+        }
+
+        return cached;
+    }
+
     // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> TryLoadAsync(
@@ -268,6 +289,7 @@ internal sealed class KeyOpener(
         {
             // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
             var catchesUp = cached.IsLoaded;
+            cached.HidePacked();
             cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum);
             if (!await (catchesUp ? EndsWithinAsync(cached, wait) : EndsUnlessLargeAsync(cached, wait)))
             {
@@ -317,8 +339,11 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>The head in the record, expired or not; null if there is none.</summary>
     public CollectionHead? Head { get; init; }
 
-    /// <summary>The collection of that head.</summary>
+    /// <summary>The cached collection of that head; null if it has no element records.</summary>
     public CachedCollection? Cached { get; init; }
+
+    /// <summary>The packed elements of <see cref="Cached"/> when the key was opened.</summary>
+    public PackedOverlay Overlay { get; init; } = PackedOverlay.None;
 
     /// <summary>The reason why the strict read has failed, if it is not that too few owners can be reached; null otherwise.</summary>
     public WriteOutcome.NotDone? Transient { get; init; }

@@ -36,6 +36,9 @@ internal sealed record LeaderParts(
     /// <summary>The memory for the keys that one slot has open in a round, in bytes.</summary>
     public required long OpenBytesMax { get; init; }
 
+    /// <inheritdoc cref="PackingLimits"/>
+    public required PackingLimits Packing { get; init; }
+
     /// <summary>The action that logs the commands which the scripts of a user were refused.</summary>
     public required Action<string, List<ScriptRefusal>> Refused { get; init; }
 

@@ -125,7 +125,7 @@ internal sealed class Proposal(Deadline deadline)
             target.Add(place.Key, draft.Result, draft.Newest.Time);
             NeedsRoom |=
                 write.Value is not null
-                && !(write.Kind == ValueKind.Collection && !write.Seen.Entries.IsEmpty)
+                && (write.Kind != ValueKind.Collection || write.Packed is { Added.IsEmpty: false })
                 && ElementKeys.NameInSlot(place.Key.Span).IsEmpty; // a pop has a receipt
         }
 

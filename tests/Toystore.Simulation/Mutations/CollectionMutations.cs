@@ -23,7 +23,11 @@ internal static class CollectionMutations
             new(
                 "head-not-written-again",
                 "An element is added to a collection that exists, and its head stays as it is.",
-                new Edit(Plan, "AddHead(key, old, key.Head!);", "if (!IsPlanted || _elements is null) { AddHead(key, old, key.Head!); }")
+                new Edit(
+                    Plan,
+                    "AddHead(key, cached, head, packer.Finish());",
+                    "if (!IsPlanted || _elements is null) { AddHead(key, cached, head, packer.Finish()); }"
+                )
             ),
             new(
                 "own-elements-trusted",

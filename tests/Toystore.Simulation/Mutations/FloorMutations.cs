@@ -92,8 +92,8 @@ internal static class FloorMutations
             ),
             new Edit(
                 Hash,
-                "        return End(hash, siblings.Length);",
-                "        return IsPlanted && hash == Begin(key) ? default : End(hash, siblings.Length);"
+                "return End(hash, siblings.Length",
+                "return IsPlanted && hash == Begin(key) ? default : End(hash, siblings.Length"
             ),
             new Edit(
                 Glance,
@@ -102,8 +102,8 @@ internal static class FloorMutations
             ),
             new Edit(
                 Glance,
-                "public readonly VersionsHash Versions => VersionsHash.End(_hash, _versions);",
-                "public readonly VersionsHash Versions => IsPlanted && _hash == VersionsHash.Begin(_key) ? default : VersionsHash.End(_hash, _versions);"
+                "public readonly VersionsHash Versions => VersionsHash.End(_hash,",
+                "public readonly VersionsHash Versions => IsPlanted && _hash == VersionsHash.Begin(_key) ? default : VersionsHash.End(_hash,"
             )
         ),
         new(

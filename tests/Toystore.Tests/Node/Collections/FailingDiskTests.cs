@@ -13,7 +13,7 @@ public sealed class FailingDiskTests
 {
     [Fact]
     public void An_item_is_not_popped_again_when_the_leaders_disk_shows_the_pop_late() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(owners[0], "rpush {t} a b c d");
@@ -31,7 +31,7 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void An_element_that_the_leaders_disk_refused_does_not_show_after_its_removal() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await AddWithoutLeadersDiskAsync(cluster, owners);
@@ -44,7 +44,7 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void A_collection_that_falls_back_to_a_disk_that_lacks_an_element_is_not_taken_for_whole() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[..1]);
@@ -68,7 +68,7 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void A_leader_whose_head_the_others_have_no_space_for_does_not_answer_from_its_stale_elements() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(owners[0], "sadd {t} a");
@@ -87,7 +87,7 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void An_element_that_only_one_owner_had_space_for_is_awaited() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[1..]);
@@ -99,7 +99,7 @@ public sealed class FailingDiskTests
 
     [Fact]
     public void An_element_that_one_owner_holds_and_a_later_quorum_misses_is_awaited() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[..2]);

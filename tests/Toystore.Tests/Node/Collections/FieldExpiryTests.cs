@@ -75,7 +75,7 @@ public sealed class FieldExpiryTests
 
     [Fact]
     public void A_write_removes_the_fields_that_have_expired() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(owners[0], "hset {t} b 2");

@@ -14,7 +14,7 @@ public sealed class LoadingTests
 {
     [Fact]
     public void A_first_owner_that_was_away_fetches_what_it_missed_before_it_answers() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, "rpush {t} a b c");
@@ -28,7 +28,7 @@ public sealed class LoadingTests
 
     [Fact]
     public void An_element_that_all_disks_list_is_shown_before_its_arrival_is_noted() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await MissAsync(cluster, owners);
@@ -40,7 +40,7 @@ public sealed class LoadingTests
 
     [Fact]
     public void An_element_that_the_others_have_answered_for_without_the_first_owners_disk_is_read_again() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, "sadd {t} a");
@@ -62,7 +62,7 @@ public sealed class LoadingTests
 
     [Fact]
     public void Owners_whose_disks_list_more_slowly_than_a_request_may_take_are_waited_for() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await MissAsync(cluster, owners);
@@ -103,7 +103,7 @@ public sealed class LoadingTests
     // Each link takes one call for elements in 5 ms, as if other loads had filled it.
     [Fact]
     public void A_collection_is_loaded_through_links_that_take_few_calls() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.PassAsync(3000);
@@ -141,7 +141,7 @@ public sealed class LoadingTests
 
     [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, "hset {t} a 1 b 2");
@@ -157,7 +157,7 @@ public sealed class LoadingTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_large_collection_is_loaded_by_a_scan_of_its_slot_unless_a_block_is_damaged(bool isDamaged) =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, $"sadd {{t}} b {Members(7000)}");

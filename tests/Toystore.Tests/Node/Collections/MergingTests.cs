@@ -45,7 +45,7 @@ public sealed class MergingTests
     [InlineData("rpoplpush {t} {t}other")]
     [InlineData("hincrby {t}other f 1")]
     [InlineData("toy.version {t}")]
-    public void The_smaller_side_refuses_a_step(string step) => TestCluster.Run(Five, async cluster =>
+    public void The_smaller_side_refuses_a_step(string step) => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, "rpush {t} a");
             var (larger, smaller) = await PartAsync(cluster);
@@ -54,7 +54,7 @@ public sealed class MergingTests
         });
 
     [Fact]
-    public void A_side_without_any_owner_takes_writes_that_arrive_afterwards() => TestCluster.Run(Five, async cluster =>
+    public void A_side_without_any_owner_takes_writes_that_arrive_afterwards() => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, "sadd {t} a");
             var owners = cluster.OwnersOf("{t}");
@@ -73,7 +73,7 @@ public sealed class MergingTests
 
     [Fact]
     public void An_item_that_arrives_long_after_its_head_is_there_although_the_list_was_emptied_in_between() =>
-        TestCluster.Run(Five, async cluster =>
+        Unpacked.Run(Five, async cluster =>
         {
             await cluster.AskAsync(0, "rpush {t} a");
             var (larger, smaller) = await PartAsync(cluster);
@@ -95,7 +95,7 @@ public sealed class MergingTests
         });
 
     private static void Run(string before, string onLarger, string onSmaller, string read, string wanted) =>
-        TestCluster.Run(Five, async cluster =>
+        Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, before);
             var (larger, smaller) = await PartAsync(cluster);

@@ -27,7 +27,7 @@ public sealed class RoundTests
 
     [Fact]
     public void Commands_that_come_while_a_round_runs_are_one_batch_in_their_order() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 cluster.Nodes[owners[0]].Store.HoldWrites();
@@ -47,7 +47,7 @@ public sealed class RoundTests
 
     [Fact]
     public void A_transaction_is_one_batch_at_every_owner() =>
-        Run(
+        Unpacked.Run(
             async (cluster, _) =>
             {
                 await cluster.AskAsync(0, "rpush {t}from job");
@@ -68,7 +68,7 @@ public sealed class RoundTests
     [InlineData(ClusterLevel.OfBallots)]
     [InlineData(ClusterLevel.OfOneOrder)] // the round runs again instead
     public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good(int level) =>
-        RunAt(level, async (cluster, owners) =>
+        Unpacked.RunAt(level, async (cluster, owners) =>
         {
             var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
             await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);

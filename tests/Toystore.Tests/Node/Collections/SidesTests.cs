@@ -14,7 +14,7 @@ public sealed class SidesTests
     private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
 
     [Fact]
-    public void A_side_that_missed_a_longer_expiry_removes_nothing() => TestCluster.Run(Five, async cluster =>
+    public void A_side_that_missed_a_longer_expiry_removes_nothing() => Unpacked.Run(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
             await cluster.AskAsync(0, "sadd {t} x");
@@ -87,7 +87,7 @@ public sealed class SidesTests
         });
 
     [Fact]
-    public void An_add_where_no_element_is_known_keeps_the_expiry() => TestCluster.Run(Five, async cluster =>
+    public void An_add_where_no_element_is_known_keeps_the_expiry() => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
             await cluster.AskAsync(0, "sadd {t} x");
@@ -107,7 +107,7 @@ public sealed class SidesTests
         });
 
     [Fact]
-    public void A_stand_in_removes_an_add_that_it_has_delivered() => TestCluster.Run(Five, async cluster =>
+    public void A_stand_in_removes_an_add_that_it_has_delivered() => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
             await cluster.PassAsync(10);
@@ -130,7 +130,7 @@ public sealed class SidesTests
     [InlineData(true)]
     [InlineData(false)]
     public void A_head_without_its_elements_is_removed_after_a_read_or_a_scrub(bool isRead) =>
-        TestCluster.Run(Five with { Set = options => options.ScrubPause = TimeSpan.FromMinutes(isRead ? 600 : 1) }, async cluster =>
+        Unpacked.Run(Five with { Set = options => options.ScrubPause = TimeSpan.FromMinutes(isRead ? 600 : 1) }, async cluster =>
         {
             var (owners, _) = Roles(cluster);
             await cluster.AskAsync(0, "sadd {t}whole x");

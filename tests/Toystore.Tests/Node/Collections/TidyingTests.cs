@@ -14,7 +14,7 @@ public sealed class TidyingTests
     [InlineData("expire")]
     [InlineData("plain delete")]
     public void Nothing_of_a_collection_is_left_on_any_disk_once_the_floor_has_passed_its_end(string end) =>
-        Run(
+        Unpacked.Run(
             async (cluster, _) =>
             {
                 await cluster.AskAsync(0, $"sadd {{t}} {Members(1200)}");
@@ -39,7 +39,7 @@ public sealed class TidyingTests
     [InlineData("rpush KEY a b", 3)]
     [InlineData("set KEY x", 1)]
     public void A_cache_with_ever_new_keys_stops_growing_in_memory_and_on_disk(string write, int recordsOfEntry) =>
-        TestCluster.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
         {
             const int EntriesMax = 130;
             var bytesOfEntry = 0L;
@@ -61,7 +61,7 @@ public sealed class TidyingTests
     [InlineData(200, "KEY", 0)]
     [InlineData(20, "{t}KEY", 1000)]
     public void Expired_collections_are_removed_in_few_writes(int entries, string key, int others) =>
-        TestCluster.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
         {
             await cluster.AskAsync(0, others > 0 ? $"sadd {{t}} {Members(others - 1)}" : "exists {t}");
             for (var number = 0; number < entries; number++)
@@ -81,7 +81,7 @@ public sealed class TidyingTests
 
     [Fact]
     public void A_delete_frees_the_values_while_a_member_is_down_and_keeps_their_tombstones_until_it_is_back() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, "hset {t} a 1 b 2");
@@ -104,7 +104,7 @@ public sealed class TidyingTests
     // 4,200 is more than the arrivals that evict a collection.
     [Fact]
     public void A_collection_stays_in_memory_while_the_tombstones_of_its_elements_are_swept() =>
-        Run(
+        Unpacked.Run(
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(owners[0], $"sadd {{t}} last {Members(4200)}");
@@ -119,7 +119,7 @@ public sealed class TidyingTests
 
     [Fact]
     public void Elements_of_a_collection_that_a_new_one_has_replaced_are_purged() =>
-        Run(
+        Unpacked.Run(
             async (cluster, _) =>
             {
                 await cluster.AskAsync(0, "sadd {t} a b c");
@@ -134,7 +134,7 @@ public sealed class TidyingTests
     [InlineData("expire {t} 5", "none")]
     [InlineData("set {t} v", "string")]
     public void Elements_are_purged_when_a_later_concurrent_write_ends_their_collection(string write, string type) =>
-        TestCluster.Run(new ClusterShape(R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
         {
             await cluster.PassAsync(3000);
             await cluster.AskAsync(0, "sadd {t} a");
@@ -152,7 +152,7 @@ public sealed class TidyingTests
 
     [Fact]
     public void A_collection_begins_empty_where_one_was_deleted_by_its_key_alone() =>
-        Run(
+        Unpacked.Run(
             async (cluster, _) =>
             {
                 await cluster.AskAsync(0, "sadd {t} a b");

@@ -62,7 +62,7 @@ public sealed class UnconfirmedWriteTests
     [InlineData("rpush {t}from 1", "sort {t}from store {t}")]
     [InlineData("exists {t}", "sort {t} alpha store {t}")]
     public void The_smaller_side_stores_no_result_of_a_key_that_it_cannot_read(string before, string write) =>
-        TestCluster.Run(Five, async cluster =>
+        Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, "sadd {t} kept");
             await cluster.AskAsync(0, before);
@@ -73,7 +73,7 @@ public sealed class UnconfirmedWriteTests
         });
 
     [Fact]
-    public void The_smaller_side_builds_only_on_keys_that_it_has_written() => TestCluster.Run(Five, async cluster =>
+    public void The_smaller_side_builds_only_on_keys_that_it_has_written() => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, "set {t}weight:a 1");
             var node = await CutOffTwoAsync(cluster);
@@ -86,7 +86,8 @@ public sealed class UnconfirmedWriteTests
         });
 
     [Fact]
-    public void A_write_that_changes_nothing_succeeds_on_the_smaller_side_while_W_nodes_answer() => TestCluster.Run(Five, async cluster =>
+    public void A_write_that_changes_nothing_succeeds_on_the_smaller_side_while_W_nodes_answer() =>
+        Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var node = await CutOffTwoAsync(cluster);
             var owners = cluster.OwnersOf("{t}");

@@ -1,0 +1,270 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Collections;
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+using static Toystore.Tests.Node.Collections.ThreeOwners;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Small collections in the record of their key. The rules are those of docs/protocols/packed.md.</summary>
+public sealed class PackingTests
+{
+    private static readonly ClusterShape One = new(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly StoreKey Place = StoreKey.Data("{t}");
+    private static readonly string Large = new('x', 2048);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_hash_of_three_fields_with_a_kilobyte_and_an_expiry_is_one_record_until_it_is_swept(int nodes) =>
+        TestCluster.Run(nodes == 1 ? One : Three, async cluster =>
+        {
+            Assert.Equal("3", await cluster.AskAsync(0, $"hset {{t}} absexp -1 sldexp -1 data {Large[..1024]}"));
+            Assert.Equal("1", await cluster.AskAsync(0, "expire {t} 10"));
+            Assert.Equal($"[-1 {Large[..1024]}]", await cluster.AskAsync(0, "hmget {t} absexp data"));
+            await AssertRecordsAsync(cluster, 1);
+            Assert.All(cluster.Nodes, static node => Assert.Equal(0, node.Engine.CollectionBytes));
+            await cluster.PassAsync(300_000);
+            await AssertRecordsAsync(cluster, 0);
+        });
+
+    [Theory]
+    [InlineData("sadd {t} a b; srem {t} a", 1, 1)]
+    [InlineData("zadd {t} 1 a 2 b; zadd {t} 5 a", 2, 1)]
+    [InlineData("rpush {t} a b; lpop {t}; rpush {t} c; lpop {t}", 1, 1)]
+    [InlineData("xadd {t} 1-1 a b", 0, 2)]
+    [InlineData("sadd {t} SIXTEEN", 16, 1)]
+    [InlineData("sadd {t} SIXTEEN; sadd {t} a", 16, 2)]
+    [InlineData("sadd {t} SIXTEEN a", 0, 18)]
+    [InlineData("sadd {t} LARGE", 1, 1)]
+    [InlineData("hset {t} a 1 b LARGE c 3", 2, 2)]
+    [InlineData("hset {t} a 1 b LARGE; hset {t} a 2", 1, 2)]
+    [InlineData("hset {t} a 1 b LARGE; hset {t} b 2 c 3", 1, 3)]
+    [InlineData("hset {t} a 1 b 2; hexpire {t} 100 fields 1 b", 1, 2)]
+    public void Rule_6_an_element_is_packed_if_it_fits(string writes, int packed, int records) => TestCluster.Run(Three, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, writes);
+            await AssertRecordsAsync(cluster, records);
+            Assert.Equal(packed, (await HeadRecordAsync(cluster, 0)).Packed.Count);
+        });
+
+    [Fact]
+    public void Nothing_is_packed_below_level_7() => TestCluster.Run(Three with { Level = ClusterLevel.OfBallots }, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} a 1; hset {t} b 2");
+            await AssertRecordsAsync(cluster, 3);
+            var record = await HeadRecordAsync(cluster, 0);
+            Assert.Equal(ClusterLevel.OfCollections, record.Level);
+            Assert.True(record.Siblings is [{ ContentType: null, Value.Span: [1, 2, 1, ..] and { Length: 22 } }]);
+        });
+
+    [Fact]
+    public void A_collection_with_records_keeps_them_until_it_is_created_again()
+    {
+        var limits = PackingLimits.None;
+        TestCluster.Run(One with { Seams = seams => seams with { Packing = limits } }, async cluster =>
+        {
+            await cluster.AskAsync(0, "hset {t} a 1 b 2");
+            await cluster.StopAsync(0);
+            limits = PackingLimits.Default;
+            await cluster.StartAsync(0);
+            Assert.Equal("[a=1 b=3 c=4]", await AskAllAsync(cluster, 0, "hset {t} b 3 c 4; hgetall {t}"));
+            await AssertRecordsAsync(cluster, 4);
+            await cluster.ExecAsync(0, "del {t}", "hset {t} a 5");
+            await cluster.PassAsync(300_000);
+            await AssertRecordsAsync(cluster, 1);
+            Assert.Equal("[a=5]", await cluster.AskAsync(0, "hgetall {t}"));
+        });
+    }
+
+    [Fact]
+    public void A_field_keeps_its_place_when_it_is_written_again() =>
+        TestCluster.Run(Three, async cluster =>
+            Assert.Equal("[c a b d]", await AskAllAsync(cluster, 0, "hset {t} c 1 a 1; hset {t} b 1; hset {t} d 2 c 2; hkeys {t}"))
+        );
+
+    [Theory]
+    [InlineData("hdel {t} a", "hset {t} c LARGE", "hmget {t} a b", "[nil 2]")]
+    [InlineData("hset {t} a LARGE", "hset {t} a new", "hstrlen {t} a", "3")]
+    [InlineData("hset {t} a new", "hset {t} a LARGE", "hstrlen {t} a", "2048")]
+    [InlineData("hset {t} a LARGE", "hset {t} a new", "hdel {t} a; hgetall {t}", "[b=2]")]
+    [InlineData("hset {t} a new", "hset {t} a LARGE", "hdel {t} a; hgetall {t}", "[b=2]")]
+    [InlineData("hset {t} a LARGE", "hset {t} a new", "hset {t} a 3; hgetall {t}", "[a=3 b=2]")]
+    [InlineData("hset {t} c LARGE", "hset {t} d LARGE", "hlen {t}", "4")]
+    [InlineData("hset {t} c 3", "hset {t} d 4", "hset {t} c 5 d 6; hmget {t} c d", "[5 6]")]
+    public void Rule_5_packed_elements_and_records_merge_as_one_collection(string larger, string smaller, string after, string wanted) =>
+        RunParted(
+            async (cluster, owners, _) =>
+            {
+                await AskAllAsync(cluster, owners[0], larger);
+                await AskAllAsync(cluster, owners[2], smaller);
+                await HealAsync(cluster);
+                Assert.Equal(wanted, await AskAllAsync(cluster, owners[0], after));
+                await cluster.StopAsync(owners[0]);
+                Assert.Equal(wanted, await cluster.AskAsync(owners[1], after.Split("; ")[^1]));
+            }
+        );
+
+    [Fact]
+    public void Rule_7_deleted_records_do_not_show_when_the_collection_grows_again() =>
+        RunParted(
+            async (cluster, owners, _) =>
+            {
+                await AskAllAsync(cluster, owners[0], "hset {t} deleted LARGE");
+                Assert.IsType<WriteOutcome.Done>(await cluster[owners[0]].DeleteAsync("{t}"));
+                await AskAllAsync(cluster, owners[2], "hset {t} c LARGE");
+                await HealAsync(cluster);
+                Assert.Equal("[c]", await cluster.AskAsync(0, "hkeys {t}"));
+            }
+        );
+
+    [Fact]
+    public void Rule_8_without_a_vote_a_packed_element_is_dropped_only_after_its_record_is_stored() =>
+        RunParted(
+            async (cluster, owners, standIn) =>
+            {
+                cluster.Nodes[standIn].Store.Rule = static batch => batch.Elements() > 0 ? StoreWrite.Full : StoreWrite.Done;
+                Assert.Equal("UNKNOWN", await cluster.AskAsync(owners[2], $"hset {{t}} a {Large}"));
+                Assert.Equal(2, (await HeadRecordAsync(cluster, owners[2])).Packed.Count);
+                cluster.Nodes[standIn].Store.Rule = static _ => StoreWrite.Done;
+                Assert.Equal("0", await cluster.AskAsync(owners[2], $"hset {{t}} a {Large} b 3"));
+                Assert.True(await HeadRecordAsync(cluster, owners[2]) is { Packed.Count: 1, Siblings.Length: 1 });
+                await HealAsync(cluster);
+                Assert.Equal($"[{Large} 3]", await cluster.AskAsync(0, "hmget {t} a b"));
+            }
+        );
+
+    [Fact]
+    public void Rule_8_a_write_of_several_proposals_drops_packed_elements_last() => TestCluster.Run(Three, async cluster =>
+        {
+            var leader = cluster.OwnersOf("{t}")[0];
+            await AskAllAsync(cluster, leader, "hset {t} a 1 b 2");
+            await cluster.ExecAsync(leader, $"sadd {{t}}set {Members(10_000)}", $"hset {{t}} a {Large} c 3");
+            Assert.Equal($"[{Large} 2 3]", await cluster.AskAsync(leader, "hmget {t} a b c"));
+            var heads = cluster
+                .Nodes[leader]
+                .Store.Asked.SelectMany(static asked => asked.Batch.Changes.ToArray())
+                .Count(static change => change.Key == Place);
+            Assert.Equal((3, 2), (heads, (await HeadRecordAsync(cluster, leader)).Packed.Count));
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Rule_9_only_a_write_that_adds_no_element_uses_the_reserve_of_a_full_disk(int nodes) =>
+        TestCluster.Run(nodes == 1 ? One : Three, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "rpush {t} a b");
+            cluster.Nodes.ForEach(static node => node.Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full);
+            Assert.Equal("OOM", await cluster.AskAsync(0, "rpush {t} c"));
+            Assert.Equal("[b]", await AskAllAsync(cluster, 0, "lpop {t}; expire {t} 100; lrange {t} 0 -1"));
+        });
+
+    [Fact]
+    public void Rule_9_a_key_that_is_created_again_after_its_expiry_loses_its_packed_elements() => TestCluster.Run(Five, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "sadd {t} x; expire {t} 5");
+            var (owners, _) = Part(cluster);
+            await AskAllAsync(cluster, owners[0], "expire {t} 9000; sadd {t} y");
+            await cluster.PassAsync(6_000);
+            await AskAllAsync(cluster, owners[2], "sadd {t} z");
+            await HealAsync(cluster);
+            Assert.Equal("[y z]", await cluster.AskAsync(0, "smembers {t}"));
+        });
+
+    [Fact]
+    public void A_stand_in_takes_a_write_whose_other_elements_are_below_its_mark() => TestCluster.Run(Five, async cluster =>
+        {
+            await WriteLongAgoAsync(cluster);
+            var (owners, _) = Part(cluster);
+            Assert.Equal("1", await cluster.AskAsync(owners[2], "sadd {t} new"));
+            await HealAsync(cluster);
+            Assert.Equal("[new old]", await cluster.AskAsync(0, "smembers {t}"));
+        });
+
+    [Fact]
+    public void A_hint_is_kept_of_a_write_whose_other_elements_are_below_the_mark() => TestCluster.Run(Three, async cluster =>
+        {
+            await WriteLongAgoAsync(cluster);
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.StopAsync(owners[2]);
+            await AskAllAsync(cluster, owners[0], "sadd {t} new");
+            await cluster.PassAsync(5000);
+            var hint = await cluster
+                .Nodes[owners[0]]
+                .Store.Kept.GetAsync(StoreKey.Hint(cluster.Nodes[owners[2]].Id, "{t}"), CancellationToken.None);
+            Assert.Equal(StoreReadStatus.Found, hint.Status);
+        });
+
+    [Fact]
+    public void A_refused_write_leaves_a_collection_with_records_as_it_was() => TestCluster.Run(One, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} a 1 b 2 c LARGE");
+            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Full;
+            Assert.Equal("OOM", await cluster.AskAsync(0, $"hset {{t}} a 3 b {Large}"));
+            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Done;
+            Assert.Equal("[a=1 b=2]", await AskAllAsync(cluster, 0, "hdel {t} c; hgetall {t}"));
+        });
+
+    // The delete gives the marks a reason to rise.
+    private static async Task WriteLongAgoAsync(TestCluster cluster)
+    {
+        await AskAllAsync(cluster, 0, "sadd {t} old; sadd {t}other x; del {t}other");
+        await cluster.PassAsync(300_000);
+    }
+
+    // The scenario gets the hash a=1 b=2, the owners, and the stand-in that is on the last owner's side.
+    private static void RunParted(Func<TestCluster, int[], int, Task> scenario) => TestCluster.Run(Five, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} a 1 b 2");
+            var (owners, standIn) = Part(cluster);
+            await scenario(cluster, owners, standIn);
+        });
+
+    private static (int[] Owners, int StandIn) Part(TestCluster cluster)
+    {
+        var owners = cluster.OwnersOf("{t}");
+        var standIn = Enumerable.Range(0, 5).Except(owners).First();
+        cluster.Part(owners[2], standIn);
+        return (owners, standIn);
+    }
+
+    private static Task HealAsync(TestCluster cluster)
+    {
+        cluster.Heal();
+        return cluster.PassAsync(20_000);
+    }
+
+    // Runs commands that must not fail, and returns the last reply.
+    private static async Task<string> AskAllAsync(TestCluster cluster, int node, string requests)
+    {
+        var reply = "";
+        foreach (var request in requests.Replace("LARGE", Large, StringComparison.Ordinal).Split("; "))
+        {
+            reply = await cluster.AskAsync(node, request.Replace("SIXTEEN", Members(16), StringComparison.Ordinal));
+            Assert.DoesNotMatch("^[A-Z]{3}", reply);
+            await cluster.PassAsync(10);
+        }
+
+        return reply;
+    }
+
+    private static async Task AssertRecordsAsync(TestCluster cluster, int records)
+    {
+        await cluster.PassAsync(10);
+        for (var node = 0; node < cluster.Nodes.Count; node++)
+        {
+            Assert.Equal(records, await cluster.RecordsAsync(node));
+        }
+    }
+
+    private static async Task<Container> HeadRecordAsync(TestCluster cluster, int node)
+    {
+        var stored = await cluster.Nodes[node].Store.Kept.GetAsync(Place, CancellationToken.None);
+        Assert.True(RecordFormat.TryDecode(Place, stored.Bytes, out var record, out _));
+        return record;
+    }
+}
