@@ -19,6 +19,18 @@ internal static class BenchOptions
         return option;
     }
 
+    /// <summary>Returns the option for the sizes of the clusters.</summary>
+    public static Option<int[]> Sizes(params int[] usual) =>
+        new("--nodes") { Description = "The size of a cluster. May be repeated.", DefaultValueFactory = _ => usual };
+
+    /// <summary>Returns the option that chooses some loads by their names.</summary>
+    public static Option<string[]> Only(params string[] names) =>
+        new Option<string[]>("--only")
+        {
+            Description = "A load to run, instead of all. May be repeated.",
+            DefaultValueFactory = _ => names,
+        }.AcceptOnlyFromAmong(names);
+
     /// <summary>Returns the option that names other builds of Toystore.</summary>
     public static Option<Build[]> Builds() =>
         new("--build")

@@ -29,13 +29,8 @@ internal static class RedisCommandRates
         );
         var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each server, after one to warm up.");
         var builds = BenchOptions.Builds();
-        var sizes = new Option<int[]>("--nodes")
-        {
-            Description = "The size of a cluster. May be repeated.",
-            DefaultValueFactory = _ => [1, 3],
-        };
-        var only = new Option<string[]>("--only") { Description = "A load to run, such as SET, instead of all. May be repeated." };
-        only.AcceptOnlyFromAmong([.. Loads(requests: 0).Select(static load => load.Name)]);
+        var sizes = BenchOptions.Sizes(1, 3);
+        var only = BenchOptions.Only([.. Loads(requests: 0).Select(static load => load.Name)]);
         var (redis, valkey, kvrocks) = (
             Server("--redis", "redis-server"),
             Server("--valkey", "valkey-server"),
@@ -57,8 +52,8 @@ internal static class RedisCommandRates
             {
                 await using var rivals = new RedisRivals(FirstPort - 10, "everysec", withGarnet: false);
                 await rivals.StartThoseFoundAsync(output, parsed.GetValue(redis)!, parsed.GetValue(valkey)!, parsed.GetValue(kvrocks)!);
-                var chosen = parsed.GetValue(only) ?? [];
-                var loads = Array.FindAll(Loads(parsed.GetValue(requests)), load => chosen.Length == 0 || chosen.Contains(load.Name));
+                var chosen = parsed.GetRequiredValue(only);
+                var loads = Array.FindAll(Loads(parsed.GetValue(requests)), load => chosen.Contains(load.Name));
                 await CompareAsync(
                     output,
                     rivals.Contenders,

@@ -19,15 +19,16 @@ internal static class ProgramRates
         var jobs = BenchOptions.Count("--jobs", 3000, $"The jobs of one run; the cache gets {CacheCallsPerJob} times as many calls.");
         var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, after one to warm up.");
         var builds = BenchOptions.Builds();
-        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.") { jobs, rounds, builds };
+        var sizes = BenchOptions.Sizes(3, 5);
+        var only = BenchOptions.Only("ASP.NET cache", "Hangfire", "BullMQ, hash tag", "BullMQ");
+        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.") { jobs, rounds, builds, sizes, only };
         command.SetAction(
             async (parsed, _) =>
-                await CompareAsync(
-                    output,
-                    await LoadsAsync(output, parsed.GetValue(jobs)),
-                    parsed.GetValue(builds)!,
-                    parsed.GetValue(rounds)
-                )
+            {
+                var chosen = parsed.GetRequiredValue(only);
+                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs)), load => chosen.Contains(load.Name));
+                await CompareAsync(output, loads, parsed.GetValue(builds)!, parsed.GetValue(sizes)!, parsed.GetValue(rounds));
+            }
         );
         return command.Parse(args).InvokeAsync();
     }
@@ -45,7 +46,7 @@ internal static class ProgramRates
         return loads;
     }
 
-    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, Build[] others, int rounds)
+    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, Build[] others, int[] sizes, int rounds)
     {
         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
         var redis = await rivals.StartWithReplicasAsync(output, 2);
@@ -53,7 +54,7 @@ internal static class ProgramRates
         List<BenchCluster> clusters = [];
         try
         {
-            foreach (var nodes in (int[])[3, 5])
+            foreach (var nodes in sizes)
             {
                 foreach (var build in others.Append(new Build("Toystore", BenchCluster.Toystore)))
                 {
