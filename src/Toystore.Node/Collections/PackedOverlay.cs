@@ -21,6 +21,9 @@ internal sealed class PackedOverlay
     private PackedOverlay(List<(Element, Element?)> shown, ulong? digest, ulong[] generations) =>
         (_shown, _digest, _generations) = (shown, digest, generations);
 
+    /// <summary>The packed elements that show, in the order of their numbers.</summary>
+    public IEnumerable<Element> Elements => _shown.Count == 0 ? [] : _shown.Select(static each => each.Packed);
+
     /// <summary>True if a stored element is packed. Only the element of a record has a stamp.</summary>
     public static bool IsPacked(Element element) => element.Stamp == 0;
 

@@ -1,9 +1,10 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Core.Versions;
 
 namespace Toystore.Node.Collections;
 
-/// <summary>The most that a write packs into the record of a key. The limits are no part of the format, and a merge may exceed them.</summary>
+/// <summary>The most that a write packs into the record of a key. A merge may exceed it.</summary>
 /// <param name="ElementsMax">The number of elements.</param>
 /// <param name="BytesMax">The length of their names and values together.</param>
 internal readonly record struct PackingLimits(int ElementsMax, int BytesMax)
@@ -27,7 +28,6 @@ internal struct Packer
     private int _addedCount;
     private int _elementsLeft;
     private int _bytesLeft;
-    private ulong _nextNumber;
 
     /// <summary>Begins a write, which drops the packed elements that it changes and those that its head does not show.</summary>
     /// <param name="limits">The limits.</param>
@@ -62,10 +62,12 @@ internal struct Packer
                 _bytesLeft -= element.Name.Length + element.Value.Length;
             }
 
-            _nextNumber = Math.Max(_nextNumber, element.Number + 1);
             index++;
         }
     }
+
+    /// <summary>The elements in the order in which commands have listed them. Has to include each packed name.</summary>
+    public required IEnumerable<Element> Order { get; init; }
 
     /// <summary>Packs a written element whose name has no record. Returns false if it needs one.</summary>
     public bool TryAdd(Element element, bool wasPacked)
@@ -75,9 +77,8 @@ internal struct Packer
             return false;
         }
 
-        var number = (wasPacked ? FreeNumberOf(element.NameSpan) : null) ?? _nextNumber++;
         _added ??= new AddedElement[Math.Min(_writtenMax, _elementsLeft)];
-        _added[_addedCount++] = new AddedElement(number, element.Name, element.Value);
+        _added[_addedCount++] = new AddedElement(Number: 0, element.Name, element.Value);
         _elementsLeft--;
         _bytesLeft -= element.Length;
         return true;
@@ -87,7 +88,7 @@ internal struct Packer
     public readonly PackedWrite? Finish()
     {
         var added = _added.AsMemory(0, _addedCount);
-        added.Span.Sort(static (x, y) => x.Number.CompareTo(y.Number));
+        Number(added.Span);
         return _read.IsEmpty && added.IsEmpty ? null : new PackedWrite(_read, _drops, added, _generations[0]);
     }
 
@@ -104,21 +105,48 @@ internal struct Packer
         return false;
     }
 
-    // A name keeps its number, so that HGETALL keeps its order. But two sides of a partition may have given one number to two names.
-    private readonly ulong? FreeNumberOf(ReadOnlySpan<byte> name)
+    // Gives each new element a number above that of the element before it, so that HKEYS in this round and HVALS in the next agree.
+    private readonly void Number(Span<AddedElement> left)
     {
-        var number = default(ulong?);
+        var (next, lastKept) = (0UL, default(Element));
+        foreach (var element in left.IsEmpty ? [] : Order)
+        {
+            if (IndexOf(left, element.NameSpan) is not { } index)
+            {
+                lastKept = PackedOverlay.IsPacked(element) ? element : lastKept;
+                continue;
+            }
+
+            next = lastKept is null ? next : Math.Max(next, NumberOf(lastKept.NameSpan) + 1);
+            var numbered = left[index] with { Number = next++ };
+            left[index] = left[0];
+            left[0] = numbered;
+            left = left[1..];
+            lastKept = null;
+        }
+
+        Invariant.Require(left.IsEmpty, "the order includes each packed name");
+    }
+
+    private static int? IndexOf(ReadOnlySpan<AddedElement> elements, ReadOnlySpan<byte> name)
+    {
+        for (var index = 0; index < elements.Length; index++)
+        {
+            if (elements[index].Name.Span.SequenceEqual(name))
+            {
+                return index;
+            }
+        }
+
+        return null;
+    }
+
+    private readonly ulong NumberOf(ReadOnlySpan<byte> name)
+    {
+        var number = 0UL;
         foreach (var element in _read)
         {
             number = element.Name.SequenceEqual(name) ? element.Number : number;
-        }
-
-        foreach (ref readonly var added in _added.AsSpan(0, _addedCount))
-        {
-            if (added.Number == number)
-            {
-                return null;
-            }
         }
 
         return number;

@@ -191,8 +191,13 @@ internal sealed class MissedShares(
             }
 
             var reply = await SendAsync(standIn, request);
-            if (reply is PeerReply.Stale(var stamp) && await ReadAgainAsync(request, stamp) is { } again)
+            if (reply is PeerReply.Stale(var stamp))
             {
+                if (await ReadAgainAsync(request, stamp) is not { } again)
+                {
+                    return false; // the other stand-ins have about the same mark
+                }
+
                 reply = await SendAsync(standIn, again);
             }
 

@@ -241,7 +241,10 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddChanged(StoredKey key, Collection collection, CollectionHead head)
     {
         var cached = key.Cached;
-        var packer = new Packer(Limits, key.Record.Packed, head, collection, key.Replaced);
+        var packer = new Packer(Limits, key.Record.Packed, head, collection, key.Replaced)
+        {
+            Order = head.HasRecords ? key.Overlay.Elements : collection.All,
+        };
         foreach (var (named, before) in key.Replaced ?? NothingReplaced)
         {
             var (ofRecord, after) = (key.Overlay.RecordOf(before), collection.FindStored(named.NameSpan));
@@ -260,7 +263,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddCreated(StoredKey key, Collection collection)
     {
         var head = new CollectionHead(collection.Type, [random.Next()]) { RecordGenerations = [], Parents = [] };
-        var packer = new Packer(Limits, PackedElements.None, head, collection, changed: null);
+        var packer = new Packer(Limits, PackedElements.None, head, collection, changed: null) { Order = collection.All };
         var created = default(CachedCollection);
         foreach (var element in collection.All)
         {

@@ -273,6 +273,6 @@ internal sealed class OpenedKeys(
 
         keys.Open(stored);
         HasLoaded |= stored.IsNewlyLoaded;
-        _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Memory ?? 0);
+        _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Size ?? 0);
     }
 }

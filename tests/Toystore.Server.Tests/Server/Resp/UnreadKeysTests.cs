@@ -45,7 +45,8 @@ public sealed class UnreadKeysTests : IAsyncLifetime
     public async Task A_delete_removes_the_elements_of_a_collection_and_ends_a_string(string command)
     {
         await using var client = _server.Connect();
-        var field = new ElementRecords($"{_tag}hash").KeyOf(Element.Of("field"u8, default));
+        Assert.Equal(":1", await client.AskAsync($"HSET {_tag}hash large {new string('x', 3000)}")); // too large to be packed
+        var field = new ElementRecords($"{_tag}hash").KeyOf(Element.Of("large"u8, default));
         Assert.Equal(ValueKind.Element, (await LastWriteAsync(field)).Kind);
         Assert.Equal(":2", await client.AskAsync($"{command} {_tag}hash {_tag}string"));
         Assert.Equal(ValueKind.Tombstone, (await LastWriteAsync(field)).Kind);

@@ -52,6 +52,41 @@ public sealed class PackingTests
         });
 
     [Fact]
+    public void A_hash_of_five_short_fields_is_a_small_record() => TestCluster.Run(One, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} name alice city berlin age 33 plan free visits 1024");
+            Assert.InRange(ContainerCodec.SizeOf(await HeadRecordAsync(cluster, 0)), 1, 170);
+        });
+
+    [Fact]
+    public void An_owner_stores_packed_hashes_in_as_few_batches_as_counters()
+    {
+        Assert.Equal(BatchesOf(static key => $"incr {key}"), BatchesOf(static key => $"hset {key} a 1 b 2"));
+
+        static int BatchesOf(Func<string, string> write)
+        {
+            var batches = 0;
+            TestCluster.Run(Three, async cluster =>
+            {
+                var keys = Enumerable
+                    .Range(0, 200)
+                    .Select(static number => $"k{number}")
+                    .Where(key => cluster.OwnersOf(key)[0] == 0)
+                    .ToList();
+                for (var pass = 0; pass < 2; pass++)
+                {
+                    cluster.Nodes[1].Store.Asked.Clear();
+                    await Task.WhenAll(keys.Select(key => AskAllAsync(cluster, 0, write(key))));
+                }
+
+                batches = cluster.Nodes[1].Store.Asked.Count(static asked => asked.Batch.Changes is [{ Key.Area: StoreArea.Data }, ..]);
+                Assert.InRange(batches, 1, keys.Count / 2);
+            });
+            return batches;
+        }
+    }
+
+    [Fact]
     public void Nothing_is_packed_below_level_7() => TestCluster.Run(Three with { Level = ClusterLevel.OfBallots }, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} a 1; hset {t} b 2");
@@ -80,6 +115,17 @@ public sealed class PackingTests
         });
     }
 
+    [Theory]
+    [InlineData("hdel {t} a", "hset {t} e 5")]
+    [InlineData("hdel {t} a c", "hset {t} a 5 c 6 e 7")]
+    [InlineData("hdel {t} b", "hset {t} e 5 f LARGE g 6")]
+    public void The_next_round_lists_a_hash_in_the_same_order(string removal, string write) => TestCluster.Run(One, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} a 1 b 2 c 3 d 4");
+            var replies = await cluster.ExecAsync(0, removal, write.Replace("LARGE", Large, StringComparison.Ordinal), "hkeys {t}");
+            Assert.EndsWith($" {await cluster.AskAsync(0, "hkeys {t}")}]", replies, StringComparison.Ordinal);
+        });
+
     [Fact]
     public void A_field_keeps_its_place_when_it_is_written_again() =>
         TestCluster.Run(Three, async cluster =>
@@ -105,6 +151,22 @@ public sealed class PackingTests
                 Assert.Equal(wanted, await AskAllAsync(cluster, owners[0], after));
                 await cluster.StopAsync(owners[0]);
                 Assert.Equal(wanted, await cluster.AskAsync(owners[1], after.Split("; ")[^1]));
+            }
+        );
+
+    [Fact]
+    public void Rule_1_a_write_that_is_minted_again_gives_the_new_dot_only_to_its_own_elements() =>
+        RunParted(
+            async (cluster, owners, standIn) =>
+            {
+                var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
+                await cluster.Nodes[standIn].Engine.Marks.RaiseAsync(ahead);
+                await AskAllAsync(cluster, owners[0], "hdel {t} a");
+                await AskAllAsync(cluster, owners[2], "hset {t} c 3");
+                var record = await HeadRecordAsync(cluster, owners[2]);
+                Assert.True(record is { Packed.Count: 3, Siblings: [var head] } && head.Dot.Time > ahead && record.Packed.Has(head.Dot));
+                await HealAsync(cluster);
+                Assert.Equal("[b=2 c=3]", await cluster.AskAsync(0, "hgetall {t}"));
             }
         );
 

@@ -83,7 +83,7 @@ public sealed class SharedRoundTests
         Run(
             async (cluster, keys) =>
             {
-                await cluster.AskAsync(0, $"sadd {keys[0]} a");
+                await cluster.AskAsync(0, $"sadd {keys[0]} {new string('a', 3000)}"); // too large to be packed
                 await cluster.StopAsync(0);
                 await cluster.StartAsync(0);
                 var disk = new TaskCompletionSource();
