@@ -74,7 +74,8 @@ internal sealed class JobParts
             Ahead = seams.BallotsAhead,
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
-        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader)) { Reader = coordinator.Reader };
+        var reads = new PackedReads(new SharedBatches(requests.BatchAfter, seams.Time), parts.Counters);
+        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader), reads) { Reader = coordinator.Reader };
         VoteUpkeep = new VoteUpkeep(Voting, Commands.RecoverAsync);
         VoteRefill = new VoteRefill(Voting, isReady);
         copies.Replica.Applied += Follow;

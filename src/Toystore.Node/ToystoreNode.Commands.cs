@@ -22,7 +22,12 @@ public sealed partial class ToystoreNode
         {
             var request = SingleKeyCommands.RequestOf(command);
             var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
-            var reply = await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
+            var store = Job.CommandOf(request);
+            var readsAtLeader = !store.IsWrite && keys.PathOf(store, request) == CommandPath.Leader;
+            var reply =
+                readsAtLeader && CommandsFor(writes: false, out _) is { } commands
+                    ? await commands.RunAsync(new Job([request.Kept()]), isSingle: true)
+                    : await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
             return SingleKeyCommands.OutcomeOf(reply);
         }
         catch (CommandException problem)

@@ -22,7 +22,7 @@ namespace Toystore.Node.Requests;
 /// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/> soon: their time runs from the first one. A read
 /// does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
-internal sealed class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
+internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
     public const int ValueBytesMax = Replica.Group.ValueBytesMax;

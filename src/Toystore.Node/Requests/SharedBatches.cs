@@ -35,6 +35,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     public enum Kind
     {
         Reads,
+        SingleReads,
         ForeignWrites,
         OwnWrites,
         SingleWrites,
@@ -68,7 +69,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     /// <summary>The batches that a thread has begun.</summary>
     private sealed class Lanes
     {
-        private readonly Lane[] _byKind = [new(), new(), new(), new(), new()];
+        private readonly Lane[] _byKind = [new(), new(), new(), new(), new(), new()];
         private readonly Action _endRound;
         private bool _isDue; // true while the loop is to call EndRound
 
@@ -182,7 +183,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
         {
             if (_ended is null && IsOpen)
             {
-                if ((_kind != Kind.Reads || requests.NeedsOthers) && _lanes!.TryEndWithRound())
+                if ((_kind is not (Kind.Reads or Kind.SingleReads) || requests.NeedsOthers) && _lanes!.TryEndWithRound())
                 {
                     _ended = new TaskCompletionSource();
                 }

@@ -93,7 +93,7 @@ internal sealed class CollectionStore(
     {
         cancellationToken.ThrowIfCancellationRequested();
         return commands
-            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name)
+            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name, isSingle: true)
             .AsTask()
             .WaitAsync(cancellationToken);
     }

@@ -11,7 +11,7 @@ using Toystore.Tasks;
 namespace Toystore.Node.Routing;
 
 /// <summary>Runs commands and transactions for this node's clients, wherever their keys are.</summary>
-internal sealed partial class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs) : ICommandRunner
+internal sealed partial class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs, PackedReads reads) : ICommandRunner
 {
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
@@ -46,8 +46,15 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <param name="marksStale">True to get an answer without a quorum wrapped in <see cref="Reply.Stale"/>.</param>
     /// <param name="name">The name of the request in metrics and spans; null for that of the job's command.</param>
     /// <param name="isRequest">False for a job that does not count as a client's request, such as one that is run again.</param>
+    /// <param name="isSingle">True for one command that has no place in a connection's order, and so may be a packed read.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false, string? name = null, bool isRequest = true)
+    public async ValueTask<Reply> RunAsync(
+        Job job,
+        bool marksStale = false,
+        string? name = null,
+        bool isRequest = true,
+        bool isSingle = false
+    )
     {
         var request = isRequest ? Begin(job, name) : default;
         if (Problem(job) is { } problem)
@@ -70,7 +77,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         try
         {
             job.Order = Order;
-            var reply = await RouteAsync(job);
+            var reply = (isSingle ? await reads.TryAsync(job.Commands[0]) : null) ?? await RouteAsync(job);
             var answer = request.End(Unmarked(reply));
             return marksStale ? reply : answer;
         }

@@ -31,6 +31,7 @@ internal sealed class ConnectionRuns(ClientState client)
     private bool _isPlainAsJob; // of the next request
     private int _plainAsJobs;
     private int _batch = 1;
+    private int _batchOfReads; // of the run's first packed read
 
     [Flags]
     private enum Tracks : byte
@@ -40,6 +41,7 @@ internal sealed class ConnectionRuns(ClientState client)
         SlotChain = 2,
         HubChain = 4,
         Unordered = 8,
+        PackedReads = 16,
         Chains = SlotChain | HubChain,
     }
 
@@ -94,6 +96,11 @@ internal sealed class ConnectionRuns(ClientState client)
         if (_order == JobOrder.Slot && _tracks == Tracks.None && track != Tracks.Plain)
         {
             _slots ??= [];
+        }
+
+        if ((_tracks & Tracks.PackedReads) == 0)
+        {
+            _batchOfReads = _batch;
         }
 
         _tracks |= track;
@@ -157,6 +164,7 @@ internal sealed class ConnectionRuns(ClientState client)
         request.Kind switch
         {
             RunKind.Batched => Tracks.Plain,
+            RunKind.PackedRead => Tracks.PackedReads,
             RunKind.Direct => request.Writes && SpansSlots(request) ? Tracks.Unordered : Tracks.Plain,
             _ when _order == JobOrder.All => Tracks.HubChain,
             RunKind.InWideTransaction => Tracks.Unordered,
@@ -168,6 +176,11 @@ internal sealed class ConnectionRuns(ClientState client)
     private bool MeetsOtherTrack(in RunRequest request, Tracks track)
     {
         var others = ~track | Tracks.Unordered;
+        if (_batchOfReads != _batch)
+        {
+            others |= Tracks.PackedReads; // those of an earlier batch may have to run again
+        }
+
         if (_order == JobOrder.None || (_tracks & others) == 0)
         {
             return false;

@@ -19,6 +19,9 @@ internal enum RunKind : byte
     /// <summary>Without a leader, in a batch of plain requests.</summary>
     Batched,
 
+    /// <summary>Without a leader, as one of the <see cref="PackedReads"/> of a batch.</summary>
+    PackedRead,
+
     /// <summary>Without a leader, by itself.</summary>
     Direct,
 

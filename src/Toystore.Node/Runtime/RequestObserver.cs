@@ -53,6 +53,14 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
         }
     }
 
+    /// <summary>Gives a request that a batch has answered its span, if it is sampled. The span has no children.</summary>
+    public void Trace(string name, Key key, long began) =>
+        Spans
+            .Create(name, ActivityKind.Server)
+            ?.SetStartTime(time.GetUtcNow().UtcDateTime - time.GetElapsedTime(began))
+            .StartRequest(self, key)
+            .Dispose();
+
     private Activity? StartSpan(Operation operation, Key? key)
     {
         var span =

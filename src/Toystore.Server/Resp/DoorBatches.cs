@@ -18,13 +18,12 @@ internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
     /// <summary>The order that connections have to keep; null while the node takes no requests.</summary>
     public JobOrder? Order => node.CommandsFor(writes: false, out _)?.Order;
 
-    /// <summary>Returns the batch for a read or a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
-    public SharedBatches.Batch? Open(Key key, bool writes) =>
-        _batches.Open(
-            !writes ? SharedBatches.Kind.Reads
-            : node.MayOwn(key) ? SharedBatches.Kind.OwnWrites
-            : SharedBatches.Kind.ForeignWrites
-        );
+    /// <summary>Returns the batch for a read, as <see cref="SharedBatches.Open"/> does.</summary>
+    public SharedBatches.Batch? OpenReads() => _batches.Open(SharedBatches.Kind.Reads);
+
+    /// <summary>Returns the batch for a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
+    public SharedBatches.Batch? OpenWrites(Key key) =>
+        _batches.Open(node.MayOwn(key) ? SharedBatches.Kind.OwnWrites : SharedBatches.Kind.ForeignWrites);
 
     /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
     public void Prefetch(ReadOnlySpan<RespRequest> requests, int database)

@@ -23,7 +23,11 @@ internal sealed partial class PlainRequests
         var anew = new Task<Reply>?[_entries.Count];
         for (var first = 0; first < _entries.Count; first = NextRequest(first))
         {
-            anew[first] = _entries[first].Writes ? WriteAlone(_entries[first], session) : ReadAlone(first, session);
+            var entry = _entries[first];
+            anew[first] =
+                entry.Writes ? WriteAlone(entry, session)
+                : entry.IsPacked ? ReadAsJob(entry, session)
+                : ReadAlone(first, session);
         }
 
         _readsAlone.Clear();
@@ -43,7 +47,11 @@ internal sealed partial class PlainRequests
             }
 
             var reply = await running;
-            if (reply is not Reply.Later)
+            if (entry.IsPacked && RespConnection.IsLarge(reply))
+            {
+                KeepLarge(entry, reply, session);
+            }
+            else if (reply is not Reply.Later)
             {
                 ReplyWriter.Write(_replies, reply, session.Version);
             }

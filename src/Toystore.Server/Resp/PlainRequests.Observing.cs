@@ -21,7 +21,7 @@ internal sealed partial class PlainRequests
             if (!entry.Writes)
             {
                 isConfirmed = areDone || (entry.IsFirst ? AreConfirmed(index) : isConfirmed);
-                reads += isConfirmed ? 1 : 0;
+                reads += isConfirmed && !entry.IsPacked ? 1 : 0;
                 if (isConfirmed)
                 {
                     (lookups, hits) = (lookups + 1, hits + (entry.HasValue ? 1 : 0));

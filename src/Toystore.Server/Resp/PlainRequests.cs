@@ -10,8 +10,9 @@ using Toystore.Storage;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The <c>GET</c>, <c>MGET</c>, <c>EXISTS</c> and unconditional <c>SET</c> requests that a client has sent together, which the node runs in
-/// batches (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced where it does not.
+/// The <c>GET</c>, <c>MGET</c>, <c>EXISTS</c> and unconditional <c>SET</c> requests and the packed reads that a client has sent together,
+/// which the node runs in batches (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced
+/// where it does not.
 /// </summary>
 internal sealed partial class PlainRequests(CommandTable commands, TimeProvider time)
 {
@@ -27,6 +28,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private readonly Command _exists = commands.Find("exists"u8)!;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
+    private readonly List<Command> _used = []; // the commands of the requests, each once
     private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
     private PipelineLimit? _countedIn; // null unless the keys count as load
     private int _countedKeys;
@@ -63,14 +65,20 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
     /// </summary>
-    public bool TryAdd(DoorBatches batches, Command command, RespRequest request, RespSession session, SlowLog slow)
+    public bool TryAdd(DoorBatches batches, Command command, RunKind kind, RespRequest request, RespSession session, SlowLog slow)
     {
         Began = _entries.Count == 0 ? slow.Now : Began;
         var isAdded =
-            ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
+            kind == RunKind.PackedRead ? TryAddPackedRead(batches, command, request, session.Version)
+            : ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
             : command.Writes ? TryAddWrite(batches, command, request)
             : TryAddRead(batches, new Entry(request, command, 1, _replies.WrittenCount), session.Version);
-        _requestBytes += isAdded ? request.Length : 0;
+        if (isAdded)
+        {
+            _requestBytes += request.Length;
+            NoteCommand(command);
+        }
+
         return isAdded;
     }
 
@@ -126,6 +134,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
                 await ReadAgainAsync(_secondReadsIn);
             }
 
+            SettlePackedReads();
             var areDone = AreDone;
             Record(areDone, session.Stats);
             if (!areDone)
@@ -165,11 +174,10 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     {
         var took = slow.TookSince(began);
         var entries = CollectionsMarshal.AsSpan(_entries);
-        var left = entries.Length;
-        foreach (var command in (ReadOnlySpan<Command>)[_get, _set, _setEx, _pSetEx, _mGet, _exists])
+        foreach (var command in _used)
         {
             var (keys, calls) = (0, 0);
-            foreach (ref readonly var entry in left > 0 ? entries : [])
+            foreach (ref readonly var entry in entries)
             {
                 if (ReferenceEquals(entry.Command, command))
                 {
@@ -177,11 +185,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
                 }
             }
 
-            if (calls > 0)
-            {
-                command.Calls.Add(new TimeSpan(took.Ticks * keys / entries.Length), calls);
-                left -= keys;
-            }
+            command.Calls.Add(new TimeSpan(took.Ticks * keys / entries.Length), calls);
         }
 
         if (SlowLog.IsSlow(took))
@@ -205,7 +209,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         }
 
         _entries.Clear();
+        _used.Clear();
         _postponed.Clear();
+        ClearPackedReads();
         _secondReadsIn = null;
         (_requestBytes, _awaitedBytes) = (0, 0);
         _replies.ResetWrittenCount();
@@ -215,6 +221,19 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
     private int ReplyBytes => _replies.WrittenCount + _awaitedBytes;
 
+    private void NoteCommand(Command command)
+    {
+        foreach (var used in _used)
+        {
+            if (ReferenceEquals(used, command))
+            {
+                return;
+            }
+        }
+
+        _used.Add(command);
+    }
+
     // Adds the entry of a key if its batch has taken it, and returns whether it has.
     private bool Note(SharedBatches.Batch batch, in Entry entry, bool isTaken)
     {
@@ -223,7 +242,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             return false;
         }
 
-        if (entry.IsFirst)
+        if (entry.IsFirst && !entry.IsPacked)
         {
             (entry.Writes ? batch.Requests.Observer.Puts : batch.Requests.Observer.Gets).Skip();
         }
@@ -323,7 +342,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     [SkipLocalsInit]
     private bool TryAddRead(DoorBatches batches, in Entry entry, int version)
     {
-        if (!entry.Request.TryKeyInPlace(entry.Word, out var key) || batches.Open(key, writes: false) is not { } batch)
+        if (!entry.Request.TryKeyInPlace(entry.Word, out var key) || batches.OpenReads() is not { } batch)
         {
             return false;
         }
@@ -377,7 +396,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
     private bool TryAddWrite(DoorBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
         entry.Request.TryKeyInPlace(entry.Word, out var key)
-        && batches.Open(key, writes: true) is { } batch
+        && batches.OpenWrites(key) is { } batch
         && Note(batch, entry, !IsSampled(entry, batch.Requests.Observer.Puts) && batch.Requests.TryWrite(key, value, expiry));
 
     private void WriteOk()
@@ -397,6 +416,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         public bool IsCounted { get; init; } // the reply only says how many keys have a value
 
+        public bool IsPacked { get; init; } // see PackedReads
+
         public bool IsFirst => Word == 1;
 
         public bool Writes => Read == BatchRead.NotTaken;
@@ -405,7 +426,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         public bool HasValue => Batch!.TryValueOf(Number, out var value) ? value is not null : Read == BatchRead.Found;
 
-        public bool MayHaveChanged { get; init; } // the second read has not found the same
+        public bool MayHaveChanged { get; init; } // the second read has not found the same, or a packed read has to run again
 
         public bool IsConfirmed => !MayHaveChanged && Batch!.IsConfirmed(Number);
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Node.Jobs;
 using Toystore.Node.Routing;
 using Toystore.Tasks;
 
@@ -12,21 +13,46 @@ internal sealed partial class RespConnection
     private readonly Queue<Task> _plainEndings = []; // of the plain requests that were queued last
     private PlainRequests _plain = new(commands, time); // begun, and to be ended before anything but the end of a round is awaited
     private readonly Stack<PlainRequests> _spares = new(); // for when these have to wait; guards itself
+    private readonly PackedReadChoice _readChoice = new();
+    private Command? _joining; // of the request that is being taken; null unless it may join a batch
+    private RunKind _joiningAs;
+
+    private bool MayJoinBatch =>
+        session is { Transaction: null, IsWatching: false, IsEnding: false, Silence: Silence.None, R: null, W: null, Tracking: null }
+        && !_isCut
+        && !session.IsListening;
+
+    private bool IsPipelined => _plain.Count > 0 || session.Jobs > 0;
+
+    // Chooses whether the next request tries to join a batch.
+    private void ChoosePlain(RespRequest request)
+    {
+        if (batches is null)
+        {
+            return;
+        }
+
+        _joining = _plain.CommandOf(request);
+        _joiningAs = RunKind.Batched;
+        var read = _joining is null && _runs.OrderOfCluster != JobOrder.None && MayJoinBatch ? _plain.PackedReadOf(request) : null;
+        if (_readChoice.Next(isRead: read is not null, IsPipelined))
+        {
+            _joining = read;
+            _joiningAs = RunKind.PackedRead;
+        }
+    }
 
     // Begins a plain request together with those before it, if it is one, and if nothing keeps it from beginning now.
     private bool TryBeginPlain(RespRequest request)
     {
-        if (
-            batches is null
-            || session
-                is not { Transaction: null, IsWatching: false, IsEnding: false, Silence: Silence.None, R: null, W: null, Tracking: null }
-            || _isCut
-            || session.IsListening
-            || _plain.CommandOf(request) is not { } command
-            || !connections.MayBegin(command).IsCompleted
-            || !session.Caller.Passes(command, request)
-        )
+        if (_joining is not { } command)
         {
+            return false;
+        }
+
+        if (!MayJoinBatch || !connections.MayBegin(command).IsCompleted || !session.Caller.Passes(command, request))
+        {
+            NoteNotJoined();
             return false;
         }
 
@@ -35,9 +61,15 @@ internal sealed partial class RespConnection
             _runs.EndRun();
         }
 
-        var inRun = command.InRun(request, RunKind.Batched);
-        if (_runs.MustWait(inRun) || !_plain.TryAdd(batches, command, request, session, slow))
+        var inRun = command.InRun(request, _joiningAs);
+        if (_runs.MustWait(inRun))
         {
+            return false;
+        }
+
+        if (!_plain.TryAdd(batches!, command, _joiningAs, request, session, slow))
+        {
+            NoteNotJoined();
             return false;
         }
 
@@ -47,18 +79,29 @@ internal sealed partial class RespConnection
         return true;
     }
 
+    // A packed read does not try the next batch, as other requests do.
+    private void NoteNotJoined()
+    {
+        if (_joiningAs == RunKind.PackedRead)
+        {
+            _readChoice.NoteRefused(IsPipelined);
+            _joining = null;
+        }
+    }
+
     // Ends the plain requests that have begun. Returns true if the next request may have had to wait only for those before it, and has.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> EndPlainBeforeAsync(RespRequest request)
     {
         var hasEnded = await EndPlainAsync();
-        if (batches is null || session.Transaction is not null || _plain.CommandOf(request) is not { } command || _plain.Counts(command))
+        if (session.Transaction is not null || _joining is not { } command || _plain.Counts(command))
         {
             return hasEnded;
         }
 
-        var inRun = command.InRun(request, RunKind.Batched);
-        return _runs.MustWait(inRun) && !ShouldFollowJobs(inRun, request) ? await RestAsync(isAlone: false) : hasEnded;
+        var inRun = command.InRun(request, _joiningAs);
+        var waits = _runs.MustWait(inRun) && (_joiningAs == RunKind.PackedRead || !ShouldFollowJobs(inRun, request));
+        return waits ? await RestAsync(isAlone: false) : hasEnded;
     }
 
     // Carries out the plain requests that have begun, and answers them. Returns false if there are none.

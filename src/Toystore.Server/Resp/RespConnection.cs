@@ -161,6 +161,7 @@ internal sealed partial class RespConnection(
 
                     _depth++;
                     request.Database = session.Transaction?.Database ?? session.Database;
+                    ChoosePlain(request);
                     if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
                     {
                         await BeginAsync(request);

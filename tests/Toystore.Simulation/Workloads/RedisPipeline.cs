@@ -11,10 +11,15 @@ namespace Toystore.Simulation.Workloads;
 /// Requests that a Redis client has sent together, served as the endpoint does it. <c>GET</c> and plain <c>SET</c> try a batch, and
 /// <see cref="SessionKeys"/> chooses the path of all else. <see cref="ConnectionRuns"/> says when a request waits for the earlier ones.
 /// </summary>
+/// <remarks>
+/// <see cref="PackedReads"/> try a batch whenever no job is under way. These pipelines are too short for <see cref="PackedReadChoice"/>.
+/// </remarks>
 internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
 {
     private readonly ConnectionRuns _runs = new(keys.Client);
     private OpenBatch? _batch;
+
+    private OpenBatch Batch => _batch ??= new OpenBatch(engine.BatchAfter(null), keys);
 
     /// <summary>Runs the requests, and reports their replies in the same order.</summary>
     public async Task RunAsync(IEnumerable<Call> calls, Action<Call, Reply> report)
@@ -28,6 +33,17 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
             {
                 IsTransaction = call.Request.Form == RequestForm.Transaction,
             };
+            if (MayBePackedRead(job))
+            {
+                await WaitForTurnAsync(job, RunKind.PackedRead);
+                if (Batch.TryRun(job.Commands[0]) is { } reading)
+                {
+                    _runs.Add(InRun(job.Commands[0], RunKind.PackedRead));
+                    reported = ReportAsync(reported, call, reading);
+                    continue;
+                }
+            }
+
             var kind = KindOf(job, suitsBatch: call.Request is { IsPlain: true, Commands: [{ Name: "GET" or "SET" }] });
             await WaitForTurnAsync(job, kind);
             var running = kind == RunKind.Batched ? TryAddToBatch(job.Commands[0]) : null;
@@ -69,6 +85,12 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
 
     private static RunRequest InRun(WordList words, RunKind kind) => new(words, words.Command!.KeysOf(words), words.Command.IsWrite, kind);
 
+    private bool MayBePackedRead(Job job) =>
+        _runs.OrderOfCluster != JobOrder.None
+        && keys.Client.Jobs == 0
+        && job is { IsTransaction: false, Commands: [var words] }
+        && PackedReads.Suits(words.Command!, words);
+
     private RunKind KindOf(Job job, bool suitsBatch)
     {
         if (job.IsTransaction)
@@ -95,7 +117,7 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
     // Returns null if the batch does not take the request.
     private Task<Reply>? TryAddToBatch(WordList words)
     {
-        var batch = _batch ??= new OpenBatch(engine.BatchAfter(null));
+        var batch = Batch;
         var key = words.Key(1).ToString();
         if (!words.Command!.IsWrite && batch.Gets.TryGetValue(key, out var earlier))
         {
@@ -122,12 +144,13 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
     }
 
     // A request's reply is null if the request has left nothing behind, and has to run alone.
-    private sealed class OpenBatch(RequestBatch batch)
+    private sealed class OpenBatch(RequestBatch batch, SessionKeys keys)
     {
         private readonly List<Func<Reply?>> _requests = [];
         private readonly TaskCompletionSource<Task<List<Reply?>>> _ending = new();
         private int _reads;
         private int _writes;
+        private bool _repeatsPackedReads;
 
         public Dictionary<string, Task<Reply>> Gets { get; } = [];
 
@@ -147,6 +170,28 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
                 : !batch.TryValueOf(number, out var sent) ? local
                 : sent is { } value ? new Reply.Bulk(value.ToArray())
                 : Reply.Null.Instance;
+        }
+
+        // From the first packed read that is not confirmed, all run again as jobs, in their order.
+        public Task<Reply>? TryRun(WordList words)
+        {
+            if (PackedReads.TryBegin(batch, words, out _) is not { } local)
+            {
+                return null;
+            }
+
+            var number = _reads++;
+            Task<Reply>? asJob = null;
+            return FinishAsync();
+
+            async Task<Reply> FinishAsync() => await ReplyAsync(Settle) ?? await asJob!;
+
+            Reply? Settle()
+            {
+                _repeatsPackedReads |= !batch.IsConfirmed(number);
+                asJob = _repeatsPackedReads ? keys.RunAsync(words).AsTask() : null;
+                return _repeatsPackedReads ? null : local;
+            }
         }
 
         public Func<Reply?>? TryWrite(WordList words, DateTimeOffset now)

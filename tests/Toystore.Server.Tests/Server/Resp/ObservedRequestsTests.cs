@@ -58,6 +58,15 @@ public sealed class ObservedRequestsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Packed_reads_are_measured_and_sampled_under_the_names_of_their_commands()
+    {
+        using var listener = Listen(static decision => decision == 2 ? 0 : null);
+        await PipelineAsync("HLEN a", "HLEN b", "SCARD c");
+        Assert.Equal(["hlen"], _spans.Select(static span => span.OperationName));
+        Assert.Equal(["hlen", "hlen", "scard"], _measured.Take());
+    }
+
+    [Fact]
     public async Task Keys_that_leave_their_batch_count_once()
     {
         await PipelineAsync("HSET hash f v");

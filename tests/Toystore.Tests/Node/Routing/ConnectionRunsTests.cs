@@ -87,12 +87,28 @@ public sealed class ConnectionRunsTests
         Assert.True(RunOf(JobOrder.All, "get a").HoldsBackMessages);
     }
 
+    [Fact]
+    public void Packed_reads_and_other_requests_wait_for_each_other()
+    {
+        Check(JobOrder.All, "get a | hlen b, hlen c, hlen b | set d 1 | hlen e | incr f | hlen g");
+        Check(JobOrder.Slot, "hlen a, get b, incr c, hlen {a}x | get {a}y | hlen a");
+    }
+
+    [Fact]
+    public void A_packed_read_waits_for_those_of_an_earlier_batch()
+    {
+        var runs = RunOf(JobOrder.All, "hlen a");
+        runs.EndBatch();
+        Assert.True(runs.MustWait(Parse("hlen b")));
+    }
+
     private static RunRequest Parse(string text)
     {
         var words = Asking.WordsOf(text);
         var kind = words.Command!.Name switch
         {
             "get" or "set" => RunKind.Batched,
+            "hlen" => RunKind.PackedRead,
             "strlen" => RunKind.Direct,
             "eval" => RunKind.Script,
             _ => RunKind.Job,
