@@ -93,6 +93,14 @@ groups:
           summary: "Slot leaders have kept changing for half an hour, {{ $value | humanize }} times per second. Look for a node that hangs at times, or for members that cannot reach each other."
           runbook: docs/protocols/atomic.md#who-leads
 
+      - alert: ToystoreCacheTooLarge
+        expr: max by (job, toystore_cache) (toystore_eviction_size_bytes / toystore_eviction_limit_bytes) > 1.2
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cache {{ $labels.toystore_cache }} holds {{ $value | humanize }} times its size. Eviction needs a majority of each key's owners."
+          runbook: docs/operations/caches.md#the-size
+
       - alert: ToystoreBackupOld
         expr: min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_interval_seconds > 0)
         for: 5m

@@ -12,7 +12,7 @@ namespace Toystore.Caching;
 /// wins. Safe to call from any thread. Throws <see cref="ToystoreCacheException"/> if a request to the cluster fails; <c>HybridCache</c>
 /// treats that as a miss.
 /// </summary>
-/// <remarks>An entry without any expiration stays until it is removed: the store evicts nothing, unlike an in-memory cache.</remarks>
+/// <remarks>An entry without any expiration stays until it is removed, unless an operator has marked its prefix as a cache.</remarks>
 public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreCacheOptions> options, TimeProvider time)
     : IBufferDistributedCache
 {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Toystore.Cli;
 
-/// <summary>Formats numbers for people.</summary>
+/// <summary>Formats numbers for people, and reads their sizes.</summary>
 internal static class Sizes
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
@@ -21,6 +21,22 @@ internal static class Sizes
             : bytes >= 10 ? "0.0"
             : "0.00";
         return bytes.ToString(format, CultureInfo.InvariantCulture) + " " + Units[unit];
+    }
+
+    /// <summary>Reads a size like <c>1.5GiB</c>. As in Redis, <c>gb</c> means the same. Returns null for any other text.</summary>
+    public static long? ParseBytes(string text)
+    {
+        var digits = text.TakeWhile(static letter => char.IsAsciiDigit(letter) || letter == '.').Count();
+        var suffix = text[digits..].Trim();
+        var power =
+            suffix.Length == 0
+                ? 0
+                : Array.FindIndex(Units, unit => IsSuffix(unit) || IsSuffix(unit.Replace("i", "", StringComparison.Ordinal)));
+        return power >= 0 && double.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out var number)
+            ? long.CreateSaturating(number * Math.Pow(1024, power))
+            : null;
+
+        bool IsSuffix(string unit) => suffix.Equals(unit, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Returns a whole number with commas between the thousands.</summary>

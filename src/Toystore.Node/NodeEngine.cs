@@ -4,6 +4,7 @@ using Toystore.Node.Backup;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
@@ -32,6 +33,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly CopyParts _copies;
     private readonly RequestParts _requests;
     private readonly JobParts _jobs;
+    private readonly EvictionParts _eviction;
     private readonly HealingParts _healing;
     private readonly ChangeParts _changes;
     private readonly OperatorParts _operators;
@@ -59,16 +61,31 @@ internal sealed class NodeEngine : IAsyncDisposable
         Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
         Feed = new Feed(_requests.Coordination, _requests.Coordinator.Reader, Streams);
         _jobs = new JobParts(_basis, _copies, _requests, Publisher, Streams, () => Introductions is { IsDecided: true, MayServe: true });
-        _operators = new OperatorParts(_basis, _copies, _healing, _jobs, Membership, Peers);
+        _eviction = new EvictionParts(_basis, _requests, _jobs);
+        _operators = new OperatorParts(_basis, _copies, _healing, _jobs, _eviction, Membership, Peers);
         _changes = new ChangeParts(_basis, _copies, _healing, _jobs, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _jobs.Tidier.Note;
         _healing.Sweeper.IsAhead = () => _jobs.Tidier.IsBehind;
-        Store = new CollectionStore(_requests.Router, _jobs.Commands, (prefix, wanted, cancellationToken) =>
+        var store = new CollectionStore(_requests.Router, _jobs.Commands, (prefix, wanted, cancellationToken) =>
             Watch.RunAsync(Feed, _requests.Router, prefix, wanted, cancellationToken)
         );
+        Store = new CacheAwareStore(store, Caches);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
         Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _jobs.Commands);
-        _service = new PeerService(_basis, _copies, _requests, _jobs, _healing, _operators, Publisher, Scripts, slots, Streams, Membership);
+        _service = new PeerService(
+            _basis,
+            _copies,
+            _requests,
+            _jobs,
+            _eviction,
+            _healing,
+            _operators,
+            Publisher,
+            Scripts,
+            slots,
+            Streams,
+            Membership
+        );
     }
 
     /// <summary>The applications' interface to the cluster.</summary>
@@ -82,6 +99,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>The changes of this node's copies, for the feeds of all nodes.</summary>
     public ChangeStreams Streams { get; }
+
+    /// <summary>The databases and prefixes whose keys may be evicted.</summary>
+    public MarkedCaches Caches => _eviction.Caches;
 
     /// <summary>The counters since the start.</summary>
     public NodeCounters Counters => _basis.Counters;
@@ -182,6 +202,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             _changes.Returned,
             Streams,
             Feed,
+            _eviction.Evictor,
         }.OfType<IBackgroundJob>();
 
     /// <summary>Returns the length of a key's record, in bytes; 0 if it is small, or was not read here lately.</summary>
@@ -220,6 +241,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         if (_changes.Succession.Follow(topology))
         {
             Membership?.Follow(topology);
+            Caches.Follow();
             _driver?.Wake();
         }
     }
@@ -255,6 +277,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>Waits for the requests under way, says goodbye to the members, and closes everything.</summary>
     public async ValueTask DisposeAsync()
     {
+        _eviction.Evictor.Stop();
         await UntilAsync(() => Underway == 0, RequestsTimeout);
         _operators.Samples?.Dispose();
         if (Membership is not null)

@@ -8,6 +8,7 @@ using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
@@ -109,6 +110,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>True if single writes try a batch first. Tests set it to false to exercise the fallback.</summary>
     public bool BatchesSingleWrites { get; init; } = true;
+
+    /// <inheritdoc cref="Eviction.CacheMemory"/>
+    public CacheMemory CacheMemory { get; init; } = new();
 
     /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
     public int PromptHintsMax { get; init; } = DefaultPromptHintsMax;

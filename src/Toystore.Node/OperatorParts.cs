@@ -20,7 +20,15 @@ internal sealed class OperatorParts
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
 
-    public OperatorParts(NodeBasis basis, CopyParts copies, HealingParts healing, JobParts jobs, MembershipLoop? membership, IPeers peers)
+    public OperatorParts(
+        NodeBasis basis,
+        CopyParts copies,
+        HealingParts healing,
+        JobParts jobs,
+        EvictionParts eviction,
+        MembershipLoop? membership,
+        IPeers peers
+    )
     {
         (_basis, _copies, _healing, _membership) = (basis, copies, healing, membership);
         var (seams, cluster) = (basis.Seams, basis.Cluster);
@@ -31,7 +39,7 @@ internal sealed class OperatorParts
             : new LoadHistory(basis.Counters, basis.Foreground.Latencies, seams.Store, seams.Process, seams.Time);
         Memory = new NodeMemory(basis.Self, seams.Events, Samples, seams.Time);
         Keys = membership is null ? null : new ClusterKeys(basis.Self, () => cluster.Now.Topology, membership.Keys);
-        View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, jobs.Commands, seams.Time);
+        View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, jobs.Commands, eviction.Caches, seams.Time);
         Inspection = new ClusterInspection(
             () => cluster.Now,
             new CopyReader(() => cluster.Now, copies.Replica, peers, seams.Time),

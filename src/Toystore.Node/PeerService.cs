@@ -26,6 +26,7 @@ internal sealed partial class PeerService(
     CopyParts copies,
     RequestParts requests,
     JobParts jobs,
+    EvictionParts eviction,
     HealingParts healing,
     OperatorParts operators,
     Publisher publisher,
@@ -188,6 +189,7 @@ internal sealed partial class PeerService(
             PeerRequest.Rounds asked => AnswerRoundsAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
+            PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
             PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintRoom.Ask(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)

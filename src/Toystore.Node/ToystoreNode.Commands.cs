@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Eviction;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
@@ -13,6 +14,9 @@ public sealed partial class ToystoreNode
 {
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromSeconds(1);
 
+    /// <summary>The marked caches; null unless the node runs.</summary>
+    internal MarkedCaches? Caches => _node?.Engine?.Caches;
+
     /// <inheritdoc/>
     public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
@@ -21,6 +25,8 @@ public sealed partial class ToystoreNode
         try
         {
             var request = SingleKeyCommands.RequestOf(command);
+            using var ticket = Caches?.Begin(request.Command!, request);
+            await (ticket?.WaitAsync() ?? Task.CompletedTask);
             var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
             var store = Job.CommandOf(request);
             var readsAtLeader = !store.IsWrite && keys.PathOf(store, request) == CommandPath.Leader;

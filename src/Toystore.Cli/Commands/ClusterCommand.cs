@@ -42,6 +42,7 @@ internal static class ClusterCommand
             Moves(shared, terminal),
             ClusterSettingCommands.Show(shared, terminal),
             ClusterSettingCommands.Set(shared, terminal),
+            CacheCommand.Create(shared, terminal),
             UpgradeCommand.Create(shared, terminal),
         };
     }

@@ -48,17 +48,23 @@ internal static class ClusterSettingCommands
             using var client = shared.Connect(parsed);
             var change = new ClusterChange("set") { Setting = parsed.GetValue(name), Value = parsed.GetValue(value) };
             var report = await client.ChangeAsync(new ChangeOrder([change]), cancellationToken);
-            if (parsed.GetValue(shared.Json))
-            {
-                await Json.PrintAsync(terminal, report);
-            }
-            else
-            {
-                await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
-            }
-
-            return report.Done ? ExitCode.Done : ExitCode.Failed;
+            return await PrintAsync(terminal, report, parsed.GetValue(shared.Json));
         });
         return command;
+    }
+
+    /// <summary>Prints the report of a change that moves no data, and returns the exit code.</summary>
+    public static async Task<int> PrintAsync(Terminal terminal, ChangeReport report, bool asJson)
+    {
+        if (asJson)
+        {
+            await Json.PrintAsync(terminal, report);
+        }
+        else
+        {
+            await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+        }
+
+        return report.Done ? ExitCode.Done : ExitCode.Failed;
     }
 }

@@ -76,16 +76,7 @@ internal static class UpgradeCommand
                 new ChangeOrder([new ClusterChange("level") { Level = level }]) { Without = parsed.GetValue(without) },
                 cancellationToken
             );
-            if (parsed.GetValue(shared.Json))
-            {
-                await Json.PrintAsync(terminal, report);
-            }
-            else
-            {
-                await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
-            }
-
-            return report.Done ? ExitCode.Done : ExitCode.Failed;
+            return await ClusterSettingCommands.PrintAsync(terminal, report, parsed.GetValue(shared.Json));
         });
         return command;
     }

@@ -23,6 +23,7 @@ internal static class StatusTables
             Members(status),
             Loads(status),
             Gossip(status),
+            .. status.Caches is { } caches ? (Table[])[Of(caches)] : [],
             new Text(
                 string.Create(
                     CultureInfo.InvariantCulture,
@@ -31,6 +32,24 @@ internal static class StatusTables
             ),
         ]);
         return new Rows(parts);
+    }
+
+    /// <summary>Returns the table of the marked caches.</summary>
+    public static Table Of(IReadOnlyList<CacheStatus> caches)
+    {
+        var table = TableOf("cache in db", "prefix", "size", "limit", "evicted keys");
+        foreach (var cache in caches)
+        {
+            table.AddRow(
+                new Text(Sizes.Count(cache.Database)),
+                new Text(cache.Prefix.Length == 0 ? "(all keys)" : cache.Prefix),
+                new Text(Sizes.Bytes(cache.Bytes)),
+                new Text(Sizes.Bytes(cache.BytesMax)),
+                new Text(Sizes.Count(cache.Evicted))
+            );
+        }
+
+        return table;
     }
 
     // Returns the table with the essentials: whether each member is up, and where.

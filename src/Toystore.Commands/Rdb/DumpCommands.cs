@@ -160,7 +160,7 @@ internal static class DumpCommands
         }
     }
 
-    // IDLETIME and FREQ are checked and ignored: nothing is evicted.
+    // IDLETIME and FREQ are checked and ignored: a restored key counts as just used.
     private static (bool Replaces, bool IsAbsolute) ReadOptions(Words request)
     {
         var (replaces, isAbsolute, age) = (false, false, default(string));

@@ -41,7 +41,7 @@ internal sealed class ClusterChanges(
             return await _level.OrderAsync(order, last, cancellationToken);
         }
 
-        if (changes.Any(change => change.What == "set"))
+        if (changes.Any(change => change.What is "set" or "cache" or "uncache"))
         {
             return await _setting.OrderAsync(order, last, cancellationToken);
         }

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
@@ -17,6 +18,7 @@ internal sealed class ClusterView(
     Func<NodeStatus> self,
     RepairOrders repairs,
     CommandRouter commands,
+    MarkedCaches caches,
     TimeProvider time
 ) : IClusterView
 {
@@ -68,6 +70,7 @@ internal sealed class ClusterView(
         {
             Level = snapshot.Topology.Level.Number,
             Settings = snapshot.HasOneOrder ? ClusterSetting.Describe(snapshot.Topology.Settings) : null,
+            Caches = caches.Status(),
             Upgrade = UpgradeOf(snapshot, answers),
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };

@@ -62,6 +62,9 @@ internal sealed record CoordinationParts(
     /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 
+    /// <summary>The action that tells the marked caches of a key that a job uses without naming it.</summary>
+    public Action<Key> NoteCacheUse { get; set; } = static _ => { };
+
     /// <summary>
     /// Waits until this node follows a topology that another node has shown, or a later one. Returns null if it does not by the deadline.
     /// </summary>

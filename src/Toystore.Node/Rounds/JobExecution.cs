@@ -90,13 +90,22 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
                 .Select(static given => new OpenKey(given.Key, NodeCommands.ContentOf(given.Dump) ?? default) { IsForeign = true }),
         ];
 
+    // The sender of an eviction may not know yet that the mark was removed.
+    private bool IsInCache(ReadOnlySpan<Key> evicted) =>
+        evicted is [var key] && authority.Parts.Coordination.Cluster.Now.Topology.Settings.Caches.IndexOf(key.Span) >= 0;
+
     private JobOutcome RunCommands(Job job)
     {
         keys.Need(job.Keys);
         if (!job.IsTransaction)
         {
-            // A key that has changed gets its next version only from the commit.
             var request = job.Commands[0];
+            if (Job.CommandOf(request).Name == NodeCommands.Evict && !IsInCache(job.Keys))
+            {
+                return JobOutcome.Replied(new Reply.Error("ERR The key is in no cache; nothing was done."));
+            }
+
+            // A key that has changed gets its next version only from the commit.
             var lacksVersion = job.Keys is [var only] && NodeCommands.AsksVersion(request) && keys[only].Changes > 0;
             return lacksVersion ? JobOutcome.NextRound : JobOutcome.Replied(keys.Run(request));
         }

@@ -329,7 +329,9 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         }
 
         var scouted = attempts.IsLong ? [] : (_scout ??= NewScout()).KeysFrom(job, attempts.Seed);
-        var isInTime = await opened.TryOpenAsync(missing.Concat(scouted), until);
+        var wanted = missing.Concat(scouted).ToList();
+        wanted.ForEach(Parts.Coordination.NoteCacheUse);
+        var isInTime = await opened.TryOpenAsync(wanted, until);
         if (isInTime && authority.LetsSpanSlots(job))
         {
             authority.NoteUse([.. missing]);

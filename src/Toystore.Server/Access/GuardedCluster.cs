@@ -113,12 +113,7 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
             ? await With(Change).Changes!.ChangeAsync(order, cancellationToken)
             : await OrderAsync(
                 Change,
-                string.Join(
-                    ", ",
-                    order.Changes.Select(static change =>
-                        $"{change.What} {(change.What == "set" ? change.Setting : change.Node)} {change.Value}".TrimEnd()
-                    )
-                ),
+                string.Join(", ", order.Changes.Select(AuditTextOf)),
                 () => cluster.Changes!.ChangeAsync(order, cancellationToken),
                 static report => report.Done
             );
@@ -188,6 +183,17 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
     /// <inheritdoc/>
     public async ValueTask<AuditReport> AuditAsync(AuditQuery query, CancellationToken cancellationToken = default) =>
         await With(Audit).Node!.AuditAsync(query, cancellationToken);
+
+    private static string AuditTextOf(ClusterChange change)
+    {
+        var details = change.What switch
+        {
+            "set" => $"{change.Setting} {change.Value}",
+            "cache" or "uncache" => $"{change.Database ?? 0}/{change.Prefix} {change.BytesMax}",
+            _ => change.Node,
+        };
+        return $"{change.What} {details}".TrimEnd();
+    }
 
     private ClusterServices With(Right right)
     {

@@ -11,8 +11,18 @@ namespace Toystore.Server.Resp;
 internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notifications notifications, Tracker tracker)
 {
     private const string Fixed = "A node's settings are fixed at its start: toystore serve --help";
+    private const string OfCaches = "Only marked caches evict: toystore cluster cache set --db NUMBER SIZE";
 
-    private static readonly string[] MemoryUnits = ["b", "k", "kb", "m", "mb", "g", "gb"];
+    private static readonly (string Name, long Bytes)[] MemoryUnits =
+    [
+        ("b", 1),
+        ("k", 1000),
+        ("kb", 1 << 10),
+        ("m", 1_000_000),
+        ("mb", 1 << 20),
+        ("g", 1_000_000_000),
+        ("gb", 1 << 30),
+    ];
 
     public Command Command =>
         new("config", -2, (_, request) => RunAsync(request))
@@ -25,13 +35,13 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
             ],
         };
 
-    private (string Name, string Value)[] Settings =>
+    private (string Name, string Value)[] SettingsOf(int database) =>
         [
             ("appendonly", "yes"),
             ("cluster-enabled", role.IsCluster ? "yes" : "no"),
             ("databases", role.DatabaseCount.ToString(CultureInfo.InvariantCulture)),
-            ("maxmemory", "0"),
-            ("maxmemory-policy", "noeviction"),
+            ("maxmemory", info.MaxMemoryOf(database).Bytes.ToString(CultureInfo.InvariantCulture)),
+            ("maxmemory-policy", info.MaxMemoryOf(database).Policy),
             (Notifications.Setting, notifications.Flags),
             ("replica-read-only", "no"),
             ("save", ""),
@@ -58,7 +68,7 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
     {
         var matcher = new NameMatcher();
         var found = new OrderedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        var settings = Settings;
+        var settings = SettingsOf(request.Database);
         for (var index = 2; index < request.Count; index++)
         {
             var asked = request.Text(index);
@@ -79,7 +89,7 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
         for (var index = 2; index < request.Count; index += 2)
         {
             var (asked, value) = (request.Text(index), request.Text(index + 1));
-            var (name, present) = Array.Find(Settings, setting => AreSame(setting.Name, asked));
+            var (name, present) = Array.Find(SettingsOf(request.Database), setting => AreSame(setting.Name, asked));
             if (name is null)
             {
                 return new Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{Errors.Shown(asked)}'. {Fixed}");
@@ -90,11 +100,11 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
                 return Failed(asked, "duplicate parameter");
             }
 
-            var isPresent =
-                AreSame(value, present) || (name == "maxmemory" && Array.Exists(MemoryUnits, unit => AreSame(value, $"0{unit}")));
+            var isPresent = AreSame(value, present) || (name == "maxmemory" && IsSize(value, info.MaxMemoryOf(request.Database).Bytes));
             if (!isPresent && name is not (Notifications.Setting or Tracker.Setting))
             {
-                return Failed(asked, $"can't set immutable config, which is '{present}'. {Fixed}");
+                var advice = name is "maxmemory" or "maxmemory-policy" ? OfCaches : Fixed;
+                return Failed(asked, $"can't set immutable config, which is '{present}'. {advice}");
             }
         }
 
@@ -125,6 +135,9 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
         info.Reset();
         return Reply.Ok;
     }
+
+    private static bool IsSize(string text, long bytes) =>
+        Array.Exists(MemoryUnits, unit => bytes % unit.Bytes == 0 && AreSame(text, $"{bytes / unit.Bytes}{unit.Name}"));
 
     private static bool AreSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);
 

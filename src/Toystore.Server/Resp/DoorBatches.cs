@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Node;
+using Toystore.Node.Eviction;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Routing;
@@ -14,6 +15,9 @@ internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
 
     /// <summary>The limit on pipelines; null while the node takes no requests.</summary>
     public PipelineLimit? Pipelines => node.CommandsFor(writes: false, out _)?.Pipelines;
+
+    /// <summary>The marked caches; null unless the node runs.</summary>
+    public MarkedCaches? Caches => node.Caches;
 
     /// <summary>The order that connections have to keep; null while the node takes no requests.</summary>
     public JobOrder? Order => node.CommandsFor(writes: false, out _)?.Order;

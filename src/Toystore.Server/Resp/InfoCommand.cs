@@ -11,7 +11,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The command <c>INFO</c>. A figure that Toystore does not measure is left out. Only the keyspace is of the whole cluster.
+/// The command <c>INFO</c>. A figure that Toystore does not measure is left out. Only the keyspace and caches are of the whole cluster.
 /// </summary>
 internal sealed class InfoCommand(
     Func<CommandTable> commands,
@@ -38,7 +38,22 @@ internal sealed class InfoCommand(
     /// <summary>The tracker whose figures are shown.</summary>
     public Tracker Tracker => connections.Tracker;
 
-    private NodeCounts OfNode => node?.Counters is { } counters ? new(counters.Hits, counters.Misses, counters.Expired) : default;
+    private NodeCounts OfNode =>
+        node?.Counters is { } counters
+            ? new(counters.Hits, counters.Misses, counters.Expired, Caches.Sum(static cache => cache.Evicted))
+            : default;
+
+    private IReadOnlyList<CacheStatus> Caches => node?.Caches?.Status() ?? [];
+
+    /// <summary>
+    /// Returns <c>maxmemory</c> and its policy for the clients of one database. Job queues check the policy, and must not be alarmed by a
+    /// cache in another database.
+    /// </summary>
+    public (long Bytes, string Policy) MaxMemoryOf(int database)
+    {
+        var bytes = Caches.Where(cache => cache.Database == database).Sum(static cache => cache.BytesMax);
+        return (bytes, bytes > 0 ? "allkeys-lru" : "noeviction");
+    }
 
     /// <summary>Begins all counts anew, for <c>CONFIG RESETSTAT</c>.</summary>
     public void Reset()
@@ -62,8 +77,16 @@ internal sealed class InfoCommand(
             $"cmdstat_{command}:calls={calls.Count},usec={calls.Took.TotalMicroseconds:0},usec_per_call={calls.Took.TotalMicroseconds / Math.Max(1, calls.Count):0.00},rejected_calls={calls.Rejected},failed_calls={calls.Failed}"
         );
 
-    private static string[] Memory()
+    // Clients split such a line at colons, commas and equals signs, so the prefix is escaped.
+    private static string Line(CacheStatus cache, int index) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"cache{index}:db={cache.Database},prefix={Uri.EscapeDataString(cache.Prefix)},used={cache.Bytes},max={cache.BytesMax},evicted_keys={cache.Evicted}"
+        );
+
+    private string[] Memory(int database)
     {
+        var (bytesMax, policy) = MaxMemoryOf(database);
         var memory = GC.GetTotalMemory(forceFullCollection: false);
         return
         [
@@ -71,8 +94,9 @@ internal sealed class InfoCommand(
             string.Create(CultureInfo.InvariantCulture, $"used_memory_human:{memory / 1048576.0:0.00}M"),
             Line("used_memory_rss", Environment.WorkingSet),
             Line("total_system_memory", MemoryShares.OfProcess.Available),
-            "maxmemory:0",
-            "maxmemory_policy:noeviction",
+            Line("maxmemory", bytesMax),
+            $"maxmemory_policy:{policy}",
+            .. Caches.Select(Line),
         ];
     }
 
@@ -132,7 +156,7 @@ internal sealed class InfoCommand(
         [
             ("Server", Server(asking)),
             ("Clients", Clients()),
-            ("Memory", Memory()),
+            ("Memory", Memory(asking.Database)),
             ("Persistence", ["loading:0", "aof_enabled:1"]),
             ("Stats", Stats()),
             (
@@ -198,7 +222,7 @@ internal sealed class InfoCommand(
             Line("total_net_output_bytes", stats[DoorCount.BytesOut]),
             Line("rejected_connections", stats[DoorCount.RejectedConnections]),
             Line("expired_keys", now.Expired - _reset.Expired),
-            "evicted_keys:0",
+            Line("evicted_keys", Math.Max(0, now.Evicted - _reset.Evicted)),
             Line("keyspace_hits", stats[DoorCount.Hits] + now.Hits - _reset.Hits),
             Line("keyspace_misses", stats[DoorCount.Misses] + now.Misses - _reset.Misses),
             Line("pubsub_channels", messages.CountOf(ChannelKind.Channel)),
@@ -211,6 +235,6 @@ internal sealed class InfoCommand(
         ];
     }
 
-    // The lookups of the jobs that this node has run as a leader, and the expired keys that it has purged.
-    private readonly record struct NodeCounts(long Hits, long Misses, long Expired);
+    // The lookups of the jobs that this node has run as a leader, the expired keys that it has purged, and the cluster's evictions.
+    private readonly record struct NodeCounts(long Hits, long Misses, long Expired, long Evicted);
 }

@@ -10,15 +10,12 @@ internal static class RequestGuard
     private static readonly Reply Unlogged = new Reply.Error($"TRYAGAIN {NotAllowedException.UnloggedText}");
 
     /// <summary>True if a request is allowed, and nothing of it is to be logged. Changes nothing, and allocates nothing.</summary>
-    public static bool Passes(this Caller caller, Command command, Words request)
-    {
-        if (caller.Permit is not { } permit || (!permit.IsUnrestricted && DenialOf(permit, command, request).IsThere))
-        {
-            return false;
-        }
+    public static bool Passes(this Caller caller, Command command, Words request) =>
+        caller.Allows(command, request) && (caller.DataAudit is null || !HasLogged(caller, command, request));
 
-        return caller.DataAudit is null || !HasLogged(caller, command, request);
-    }
+    /// <summary>True if a request is allowed. Changes nothing, and allocates nothing.</summary>
+    public static bool Allows(this Caller caller, Command command, Words request) =>
+        caller.Permit is { } permit && (permit.IsUnrestricted || !DenialOf(permit, command, request).IsThere);
 
     /// <summary>Returns the error for a request that is not allowed, and logs that; null if it is allowed.</summary>
     /// <param name="caller">The caller.</param>

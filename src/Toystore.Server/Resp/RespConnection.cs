@@ -161,6 +161,11 @@ internal sealed partial class RespConnection(
 
                     _depth++;
                     request.Database = session.Transaction?.Database ?? session.Database;
+                    if (NoteCacheUse(request) is { } ticket)
+                    {
+                        await BeginCacheWriteAsync(ticket);
+                    }
+
                     ChoosePlain(request);
                     if ((_plain.IsFull || !TryBeginPlain(request)) && (!await EndPlainBeforeAsync(request) || !TryBeginPlain(request)))
                     {
@@ -185,6 +190,7 @@ internal sealed partial class RespConnection(
             }
 
             await EndPlainAsync();
+            await EndCacheWritesAsync();
             _input.Release();
             CountUnfinished();
             if (_hasAnswered)

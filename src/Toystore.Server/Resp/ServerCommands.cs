@@ -37,7 +37,7 @@ internal sealed class ServerCommands(
                 Subcommands =
                 [
                     ("ENCODING <key>", "Return the encoding that Redis would use for a value."),
-                    ("FREQ <key>", "Return an error: nothing is evicted."),
+                    ("FREQ <key>", "Return an error: uses are not counted."),
                     ("IDLETIME <key>", "Return 0."),
                     ("REFCOUNT <key>", "Return 1."),
                 ],

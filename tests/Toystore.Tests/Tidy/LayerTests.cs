@@ -26,6 +26,7 @@ public sealed class LayerTests
         "Blocking",
         "Rounds",
         "Routing",
+        "Eviction",
         "Healing",
         "Backup",
         "Changes",

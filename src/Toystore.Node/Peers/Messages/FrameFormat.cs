@@ -245,6 +245,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.Withdraw"/>.</summary>
     Withdraw = 43,
 
+    /// <summary><see cref="PeerRequest.Caches"/>.</summary>
+    AskCaches = 48,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -355,6 +358,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.LastWrite"/> with a digest and a mark.</summary>
     LastWriteInOrder = 105,
+
+    /// <summary><see cref="PeerReply.Caches"/>.</summary>
+    TellCaches = 112,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

@@ -56,6 +56,45 @@ public sealed class SettingChangeTests
             AssertSettings(world, Initial);
         });
 
+    [Fact]
+    public void A_cache_is_marked_resized_and_unmarked_at_all_members() => Run(ClusterLevel.OfOneOrder, static async (world, changes) =>
+        {
+            var inner = new ClusterChange("cache") { Prefix = "é:", BytesMax = 1 << 20 };
+            await changes.ChangeAsync(new([inner]));
+            await changes.ChangeAsync(new([inner with { Database = 0, Prefix = null }]));
+            await changes.ChangeAsync(new([inner with { BytesMax = 2 << 20 }]));
+            AssertSettings(world, Initial with { Caches = CacheMarks.None.With(new(0, "", 1 << 20)).With(new(0, "é:", 2 << 20)) });
+
+            var report = await changes.ChangeAsync(new([inner with { What = "uncache" }]));
+            Assert.Contains("belong to the cache of database 0", report.Summary, StringComparison.Ordinal);
+            await changes.ChangeAsync(new([new("uncache") { Database = 0 }]));
+            AssertSettings(world, Initial);
+        });
+
+    [Theory]
+    [InlineData(null, "", 1 << 20, "Name the cache")]
+    [InlineData(16, null, 1 << 20, "from 0 to 15")]
+    [InlineData(1, null, 512, "from 64 KiB")]
+    [InlineData(1, "a\n", 1 << 20, "printable")]
+    [InlineData(1, "wp:*", 1 << 20, "not a pattern")]
+    [InlineData(1, null, 1 << 20, "cluster upgrade --finish")]
+    public void A_bad_mark_is_refused_with_advice(int? database, string? prefix, int bytes, string advice) =>
+        Run(ClusterLevel.OfBallots, async (_, changes) =>
+        {
+            var report = await changes.ChangeAsync(
+                new([
+                    new("cache")
+                    {
+                        Database = database,
+                        Prefix = prefix,
+                        BytesMax = bytes,
+                    },
+                ])
+            );
+            Assert.False(report.Done);
+            Assert.Contains(advice, report.Summary, StringComparison.Ordinal);
+        });
+
     private static ChangeOrder Set(string name, string? value) => new([new("set") { Setting = name, Value = value }]);
 
     private static void AssertSettings(AgreementWorld world, ClusterSettings expected) =>

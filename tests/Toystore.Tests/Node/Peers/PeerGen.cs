@@ -325,6 +325,7 @@ internal static class PeerGen
             (PeerRequest)new PeerRequest.AskChannels(kind, pattern, names)
         ),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Watch(bytes)),
+        Bytes.Select(bytes => (PeerRequest)new PeerRequest.Caches(bytes)),
         Gen.Select(Gen.Enum<ScriptAction>(), Bytes, (action, source) => (PeerRequest)new PeerRequest.Scripts(action, source)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadDigest(key)),
         Gen.Select(Key, Containers, Gen.Enum<Durability>(), Gen.Bool, Gen.Bool, (key, container, durability, tell, completes) =>
@@ -405,6 +406,7 @@ internal static class PeerGen
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
         ),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Watch(bytes)),
+        Bytes.Select(bytes => (PeerReply)new PeerReply.Caches(bytes)),
         Names.Select(sources => (PeerReply)new PeerReply.Scripts(sources)),
         Gen.Select(Containers, Gen.Bool, (container, unknowing) => (PeerReply)new PeerReply.Held(container, unknowing)),
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),

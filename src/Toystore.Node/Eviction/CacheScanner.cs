@@ -1,0 +1,133 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Eviction;
+
+/// <summary>
+/// Shows this node's stored records to the caches' indexes, going round the store page by page. A <em>full scan</em> follows a start, a new
+/// mark and a move. Otherwise the scanner only refills partial pools. Not thread-safe.
+/// </summary>
+internal sealed class CacheScanner(CoordinationParts parts)
+{
+    /// <summary>The most records of one read.</summary>
+    public const int PageRecords = 4096;
+
+    private const int PageBytes = 16 << 20;
+
+    private static readonly TimeSpan BetweenFullScans = TimeSpan.FromHours(6); // a write that failed may be on the disk after all
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(5);
+    private static readonly StorePlace End = new(StoreArea.Data, new Slot(Slot.Count - 1));
+
+    private Cache[] _scanned = []; // the caches when the last full scan began
+    private ulong _scannedMoves;
+    private Deadline _nextFullScan;
+    private int _slot;
+    private Key? _after;
+    private long _owed; // the records to read for partial pools
+
+    /// <summary>True while a full scan is under way.</summary>
+    public bool IsInFullScan { get; private set; }
+
+    /// <summary>Has a cache scanned from the start.</summary>
+    public void Rescan(Cache cache)
+    {
+        cache.IsScanned = false;
+        _scanned = [];
+    }
+
+    /// <summary>Asks for so many further records.</summary>
+    public void Refill(int records) => _owed += records;
+
+    /// <summary>Reads the records that are due: the heads that samples lack, and some pages.</summary>
+    public async Task AdvanceAsync(CacheSet set, CancellationToken cancellationToken)
+    {
+        var cluster = parts.Cluster.Now;
+        var hasMoved = cluster.Topology.IsSettled && cluster.Ring.LastChange != _scannedMoves;
+        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(parts.Time))))
+        {
+            _scannedMoves = cluster.Ring.LastChange;
+            _nextFullScan = Deadline.After(BetweenFullScans, parts.Time);
+            IsInFullScan = true;
+            MoveTo(0);
+        }
+
+        _scanned = set.All;
+        _owed = IsInFullScan ? Math.Max(_owed, 2 * PageRecords) : _owed;
+        do
+        {
+            await ReadAsync(set, readsPage: _owed > 0, cancellationToken);
+        } while (_owed > 0);
+    }
+
+    /// <summary>Lets go of the caches, since none is marked any more.</summary>
+    public void Clear() => _scanned = [];
+
+    private async Task ReadAsync(CacheSet set, bool readsPage, CancellationToken cancellationToken)
+    {
+        var cluster = parts.Cluster.Now;
+        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var heads = set.All.SelectMany(static cache => cache.Index.BeginRead()).ToList();
+        _owed -= readsPage ? PageRecords : 0;
+        try
+        {
+            if (heads.Count > 0)
+            {
+                await parts.Store.ShowKeysAsync(heads, Visit, cancellationToken);
+            }
+
+            if (readsPage)
+            {
+                var from = new StorePlace(StoreArea.Data, new Slot((ushort)_slot));
+                var last = await parts.Store.ShowAsync(from, _after, End, PageRecords, PageBytes, Visit, cancellationToken);
+                MoveTo(last?.Slot.Index ?? Slot.Count, last?.Key);
+            }
+        }
+        catch (StoreException)
+        {
+            MoveTo(_slot + 1); // one damaged slot must not hide the others
+            _nextFullScan = Deadline.After(AfterFailure, parts.Time);
+        }
+
+        var endsScan = _slot == Slot.Count;
+        foreach (var cache in set.All)
+        {
+            cache.Index.EndRead(endsScan);
+            cache.IsScanned |= endsScan;
+        }
+
+        if (endsScan)
+        {
+            IsInFullScan = false;
+            _owed = 0;
+            MoveTo(0);
+        }
+
+        void Visit(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
+        {
+            if (!cluster.Owns(place.Slot) || (!ElementKeys.Has(name) && !IsLiveInCache(place, name, bytes)))
+            {
+                return;
+            }
+
+            var stored = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
+            if (
+                CacheRecord.TryGetClientKey(stored.Key, out var key)
+                && set.CacheOf(key) is { } cache
+                && CacheRecord.Of(stored, bytes) is { } record
+            )
+            {
+                cache.Index.NoteFound(key, record, now);
+            }
+        }
+
+        // This allocates nothing: most records of a busy cache are tombstones.
+        bool IsLiveInCache(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes) =>
+            set.Marks.IndexOf(name) >= 0
+            && RecordFormat.TryGlance(place, name, StoreOrder.HashOf(name), bytes, out var glance, out _)
+            && glance.ShowsAt(now);
+    }
+
+    private void MoveTo(int slot, Key? after = null) => (_slot, _after) = (slot, after);
+}

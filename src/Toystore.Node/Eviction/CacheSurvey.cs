@@ -1,0 +1,190 @@
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Eviction;
+
+/// <summary>
+/// Asks all members for their shares of the caches, and for the keys that their clients have read. The asking node assigns each slot to
+/// one owner, so no key is counted twice. One survey runs at a time; <see cref="Answer"/> is safe to call from any thread.
+/// </summary>
+internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
+{
+    private const int HintsMax = 64; // a member that has missed more writes is behind
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BetweenProbes = TimeSpan.FromMilliseconds(100);
+
+    private Dictionary<NodeId, Peer> _peers = []; // all members, this node included
+    private ClusterSnapshot? _assignedUnder; // null if the slots have to be assigned again
+
+    // The order in which the owners of a slot are preferred.
+    private enum Standing
+    {
+        Current,
+        Behind,
+        Away,
+    }
+
+    /// <summary>True if a member has so many reads that its log may overflow before an idle node's next survey.</summary>
+    public bool HasManyReads { get; private set; }
+
+    private UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+
+    /// <summary>Returns the answers, ascending by member; null if the survey has to be repeated with other assignments.</summary>
+    public async Task<List<(NodeId Member, SurveyAnswer Answer)>?> RunAsync(CacheSet set, CancellationToken cancellationToken)
+    {
+        var cluster = parts.Cluster.Now;
+        Assign(cluster);
+        var slots = _peers.GetValueOrDefault(cluster.Self)?.Slots ?? new SlotSet();
+        Array.ForEach(set.All, cache => cache.Index.Assign(slots));
+        var isOver = Array.Exists(set.All, static cache => cache.Excess > 0);
+        var question = new SurveyQuestion(set.Fingerprint, isOver, 0, slots, Array.ConvertAll(set.All, static cache => cache.WantedBytes));
+        var others = _peers.Values.Where(peer => peer.Id != cluster.Self).ToList();
+        foreach (
+            var peer in others.Where(peer => peer.Standing != Standing.Away || parts.Time.GetElapsedTime(peer.AskedAt) >= BetweenProbes)
+        )
+        {
+            peer.Call ??= AskAsync(cluster, peer, question with { ReadsFrom = peer.ReadsFrom, Slots = peer.Slots }, cancellationToken);
+        }
+
+        HasManyReads = false;
+        var answers = new List<(NodeId Member, SurveyAnswer Answer)>();
+        foreach (var peer in others.Where(static peer => peer.Standing != Standing.Away || peer.Call is { IsCompleted: true }))
+        {
+            var call = peer.Call!;
+            peer.Call = null;
+            if (await call is { } answer && answer.Shares.Length == set.All.Length)
+            {
+                Array.ForEach(answer.Reads, read => set.Reads.Note(read.Key, read.At));
+                HasManyReads |= answer.ReadsNext - peer.ReadsFrom > RecentReads.LogLength / 16;
+                peer.ReadsFrom = answer.ReadsNext;
+                answers.Add((peer.Id, answer));
+            }
+        }
+
+        answers.Add((cluster.Self, AnswerOf(set, question))); // last, so that it knows the others' reads
+        answers.Sort(static (one, other) => one.Member.CompareTo(other.Member));
+        UpdateStandings(answers);
+        return _assignedUnder is null ? null : answers;
+    }
+
+    /// <summary>Answers another member's question.</summary>
+    public PeerReply Answer(NodeId from, PeerRequest.Caches request)
+    {
+        if (
+            SurveyQuestion.Decode(request.Message.Span) is not { } question
+            || caches.Now is not { } set
+            || question.Fingerprint != set.Fingerprint
+            || question.WantedBytes.Length != set.All.Length
+        )
+        {
+            return new PeerReply.Failed("it does not know these caches");
+        }
+
+        if (question.IsOver)
+        {
+            caches.SurveyDue.Set();
+        }
+
+        var ring = parts.Cluster.Now.Ring;
+        var (keys, next) = set.Reads.Poll(question.ReadsFrom, Now);
+        var reads = keys.Where(key => ring.AllOwners(key.Slot).Contains(from)).Select(key => (key, set.Reads.LastOf(key))).ToArray();
+        return new PeerReply.Caches((AnswerOf(set, question) with { Reads = reads, ReadsNext = next }).Encode());
+    }
+
+    private SurveyAnswer AnswerOf(CacheSet set, SurveyQuestion question)
+    {
+        var behind = parts.HintStore.Tallies().Where(static tally => tally.Count > HintsMax).Select(static tally => tally.Target).ToList();
+        if (Array.Exists(set.All, static cache => !cache.IsScanned) || parts.Replica.Known is { LackingCount: > 0 })
+        {
+            behind.Add(parts.Cluster.Now.Self);
+        }
+
+        var shares = set
+            .All.Zip(question.WantedBytes, (cache, bytes) =>
+                cache.Index.ShareOf(question.Slots, bytes) with
+                {
+                    Evicted = cache.EvictedHere,
+                }
+            )
+            .ToArray();
+        return new SurveyAnswer(Now, [.. behind], Reads: [], ReadsNext: 0, shares);
+    }
+
+    private async Task<SurveyAnswer?> AskAsync(
+        ClusterSnapshot cluster,
+        Peer peer,
+        SurveyQuestion question,
+        CancellationToken cancellationToken
+    )
+    {
+        var asked = Now;
+        peer.AskedAt = parts.Time.GetTimestamp();
+        var request = new PeerRequest.Caches(question.Encode());
+        var reply = await parts.Peers.CallAsync(peer.Id, cluster.Epoch, request, Deadline.After(Timeout, parts.Time), cancellationToken);
+        return reply is PeerReply.Caches(var bytes) ? SurveyAnswer.Decode(bytes.Span, asked, Now) : null;
+    }
+
+    private void UpdateStandings(List<(NodeId Member, SurveyAnswer Answer)> answers)
+    {
+        var answered = answers.Select(static each => each.Member).ToHashSet();
+        var behind = answers.SelectMany(static each => each.Answer.Behind).ToHashSet();
+        foreach (var peer in _peers.Values)
+        {
+            var standing =
+                !answered.Contains(peer.Id) ? Standing.Away
+                : behind.Contains(peer.Id) ? Standing.Behind
+                : Standing.Current;
+            if (standing != peer.Standing)
+            {
+                peer.Standing = standing;
+                _assignedUnder = null;
+            }
+        }
+    }
+
+    // Gives each slot to the first of its owners with the best standing, which as a rule is its leader.
+    private void Assign(ClusterSnapshot cluster)
+    {
+        if (ReferenceEquals(cluster, _assignedUnder))
+        {
+            return;
+        }
+
+        _assignedUnder = cluster;
+        _peers = cluster
+            .Topology.Members.ToArray()
+            .ToDictionary(static member => member.Id, member => _peers.GetValueOrDefault(member.Id) ?? new Peer(member.Id));
+        foreach (var peer in _peers.Values)
+        {
+            peer.Slots = new SlotSet();
+        }
+
+        foreach (var slot in SlotSet.All().Slots())
+        {
+            Peer? best = null;
+            foreach (var owner in cluster.Ring.Owners(slot))
+            {
+                if (_peers.TryGetValue(owner, out var peer) && peer.Standing < (best?.Standing ?? Standing.Away))
+                {
+                    best = peer;
+                }
+            }
+
+            best?.Slots.Add(slot);
+        }
+    }
+
+    private sealed class Peer(NodeId id)
+    {
+        public readonly NodeId Id = id;
+        public Standing Standing;
+        public SlotSet Slots = new();
+        public long ReadsFrom;
+        public long AskedAt;
+        public Task<SurveyAnswer?>? Call; // one to a member that is away is not awaited, and may outlast several surveys
+    }
+}

@@ -1,0 +1,272 @@
+using Microsoft.Extensions.Logging;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Eviction;
+
+/// <summary>
+/// Keeps the caches within their sizes (docs/protocols/eviction.md). Each node surveys the members, finds the oldest keys of the whole
+/// cache that make up its excess, and evicts those that are in its own slots.
+/// </summary>
+internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, CacheSurvey survey, ICommandRunner commands, ILogger logger)
+    : IBackgroundJob
+{
+    private const int ScannedPerEviction = 24; // records, if the pool is partial
+
+    private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CacheScanner _scanner = new(parts);
+    private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
+    private Task _loop = Task.CompletedTask;
+    private long _tidiedAt;
+    private string? _lastFailure;
+
+    // The outcomes of one turn of the loop.
+    private enum Turn
+    {
+        Idle,
+        Evicted,
+        Unfinished,
+        Failed,
+    }
+
+    private UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+
+    /// <inheritdoc/>
+    public void Start()
+    {
+        caches.Follow();
+        _loop = WorkAsync();
+    }
+
+    /// <summary>Begins no further evictions, so that the node's requests come to an end.</summary>
+    public void Stop()
+    {
+        _stopping.Cancel();
+        caches.SurveyDue.Set();
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        Stop();
+        await _loop;
+        _stopping.Dispose();
+    }
+
+    /// <summary>Returns this node's keys among the oldest ones of all shares that together have the excess bytes.</summary>
+    internal static IEnumerable<Candidate> Choose(IReadOnlyList<CacheShare> shares, long excess)
+    {
+        // A member's unlisted keys may be older than any key that comes after its last listed one.
+        var known = shares
+            .Where(static share => share.HasMore)
+            .Min(static share => share.Oldest is [.., var last] ? last.Used : (UnixTime?)default(UnixTime));
+        foreach (var key in shares.SelectMany(static share => share.Oldest).OrderBy(static key => key.Used.Milliseconds))
+        {
+            if (excess <= 0 || key.Used > known)
+            {
+                yield break;
+            }
+
+            excess -= key.Bytes;
+            if (key.Own is { } own)
+            {
+                yield return own;
+            }
+        }
+    }
+
+    private async Task WorkAsync()
+    {
+        try
+        {
+            await caches.SurveyDue.WaitAsync();
+            while (!_stopping.IsCancellationRequested)
+            {
+                if (caches.Now is null)
+                {
+                    _scanner.Clear();
+                    await caches.SurveyDue.WaitAsync();
+                    continue;
+                }
+
+                await PauseAsync(await TryTurnAsync());
+            }
+        }
+        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
+        {
+            // the node stops
+        }
+        finally
+        {
+            Array.ForEach(caches.Now?.All ?? [], static cache => cache.Gate.Open());
+        }
+    }
+
+    private async Task PauseAsync(Turn turn)
+    {
+        if (turn == Turn.Evicted)
+        {
+            await Task.Yield();
+        }
+        else if (turn == Turn.Idle)
+        {
+            var pause = survey.HasManyReads ? LongPause : IdlePause;
+            using var timer = parts.Time.CreateTimer(_ => caches.SurveyDue.Set(), null, pause, Timeout.InfiniteTimeSpan);
+            await caches.SurveyDue.WaitAsync();
+        }
+        else
+        {
+            await Task.Delay(turn == Turn.Failed ? LongPause : ShortPause, parts.Time, _stopping.Token);
+        }
+    }
+
+    // A bug must not end eviction for good, since the disk would then fill up unnoticed.
+    private async Task<Turn> TryTurnAsync()
+    {
+        try
+        {
+            return await TakeTurnAsync();
+        }
+        catch (Exception problem) when (problem is not (OperationCanceledException or ObjectDisposedException))
+        {
+            logger.EvictionFailed(problem);
+            await Task.Delay(StallTime, parts.Time, _stopping.Token);
+            return Turn.Failed;
+        }
+    }
+
+    private async Task<Turn> TakeTurnAsync()
+    {
+        if (caches.Now is not { } set)
+        {
+            return Turn.Idle;
+        }
+
+        Tidy(set);
+        var measured = Array.ConvertAll(set.All, static cache => cache.Gate.BeginSurvey());
+        await _scanner.AdvanceAsync(set, _stopping.Token);
+        if (await survey.RunAsync(set, _stopping.Token) is not { } answers || caches.Now != set || _stopping.IsCancellationRequested)
+        {
+            return Turn.Unfinished;
+        }
+
+        var evictions = new List<Task<Reply>>();
+        foreach (var (index, cache) in set.All.Index())
+        {
+            var shares = answers.ConvertAll(each => (each.Member, Share: each.Answer.Shares[index]));
+            var allowance = cache.Update(shares, parts.Time.GetTimestamp());
+            CheckStall(cache);
+            cache.Gate.EndSurvey(measured[index], cache.IsStalled ? long.MaxValue : allowance);
+            if (cache.Excess > 0)
+            {
+                var overCount = set.All.Count(static each => each.Excess > 0);
+                evictions.AddRange(BeginEvictions(cache, shares.ConvertAll(static each => each.Share), overCount));
+            }
+        }
+
+        if (evictions.Count > 0)
+        {
+            await Alarm.EndsBeforeAsync(Task.WhenAll(evictions), Deadline.After(LongPause, parts.Time), parts.Wheel);
+        }
+
+        var isOver = Array.Exists(set.All, static cache => cache is { Excess: > 0, IsStalled: false });
+        return await CollectEvictionsAsync()
+            ?? (
+                isOver || _scanner.IsInFullScan ? Turn.Unfinished
+                : Array.Exists(set.All, static cache => cache.IsStalled) ? Turn.Failed
+                : Turn.Idle
+            );
+    }
+
+    private void Tidy(CacheSet set)
+    {
+        if (parts.Time.GetElapsedTime(_tidiedAt) < IdlePause / 2)
+        {
+            return;
+        }
+
+        _tidiedAt = parts.Time.GetTimestamp();
+        foreach (var cache in set.All)
+        {
+            if (cache.Index.Tidy(parts.Cluster.Now, Now))
+            {
+                _scanner.Rescan(cache);
+            }
+        }
+    }
+
+    private void CheckStall(Cache cache)
+    {
+        var isStalled = cache.StuckSince is { } since && parts.Time.GetElapsedTime(since) >= StallTime;
+        if (isStalled && !cache.IsStalled)
+        {
+            logger.EvictionStalled(cache.Mark, _lastFailure ?? "none at this node");
+        }
+        else if (!isStalled && cache.IsStalled)
+        {
+            logger.EvictionResumed(cache.Mark);
+        }
+
+        cache.IsStalled = isStalled;
+    }
+
+    // The caches that are too large share the evictions that may be under way. Those count towards the node's limit of requests.
+    private List<Task<Reply>> BeginEvictions(Cache cache, List<CacheShare> shares, int overCount)
+    {
+        var underwayMax = Math.Clamp(parts.Limits.RequestsMax / 4, 1, CacheShare.KeysMax);
+        var countMax = Math.Min(underwayMax - _underway.Count, Math.Max(1, underwayMax / overCount));
+        var evictions = new List<Task<Reply>>();
+        foreach (var candidate in Choose(shares, cache.Excess).Where(each => !_underway.ContainsKey(each.Id)).Take(countMax))
+        {
+            evictions.Add(EvictAsync(cache, candidate));
+            _underway.Add(candidate.Id, evictions[^1]);
+        }
+
+        if (cache.Index.IsPartial)
+        {
+            var isPoolLow = !shares.Exists(static share => share is { HasMore: true, Oldest: [] or [{ Own: not null }, ..] });
+            _scanner.Refill((evictions.Count * ScannedPerEviction) + (isPoolLow ? CacheScanner.PageRecords : 0));
+        }
+
+        return evictions;
+    }
+
+    private async Task<Reply> EvictAsync(Cache cache, Candidate candidate)
+    {
+        var reply = await commands.RunAsync(Words.Of(NodeCommands.Evict, candidate.Key));
+        if (reply is not Reply.Integer(var deleted))
+        {
+            cache.Index.NoteFailed(candidate, Now);
+            return reply;
+        }
+
+        cache.Index.NoteGone(candidate);
+        if (deleted > 0)
+        {
+            cache.CountEviction();
+        }
+
+        return reply;
+    }
+
+    // Returns Evicted if any eviction has succeeded, Failed if all that have ended have failed, and null if none has ended.
+    private async Task<Turn?> CollectEvictionsAsync()
+    {
+        Turn? turn = null;
+        foreach (var (id, eviction) in _underway.Where(static each => each.Value.IsCompleted))
+        {
+            _underway.Remove(id);
+            _lastFailure = (await eviction as Reply.Error)?.Text;
+            turn = _lastFailure is null ? Turn.Evicted : turn ?? Turn.Failed;
+        }
+
+        return turn;
+    }
+}

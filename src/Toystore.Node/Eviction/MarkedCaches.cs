@@ -1,0 +1,185 @@
+using System.Text;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+using Toystore.Node.Copies;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Eviction;
+
+/// <summary>
+/// The caches that the topology marks, and the place where requests and stored writes are reported to them. While none is marked, each
+/// call only finds that out. Safe to call from any thread.
+/// </summary>
+internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory)
+{
+    private const int RecordBytes = 64; // about what a record takes beside its key and value
+
+    private volatile CacheSet? _now;
+
+    /// <summary>The caches; null if there are none.</summary>
+    public CacheSet? Now => _now;
+
+    /// <summary>The signal that starts the next survey.</summary>
+    public Signal SurveyDue { get; } = new();
+
+    private UnixTime Time => UnixTime.From(parts.Time.GetUtcNow());
+
+    /// <summary>Returns the figures of the last survey; null if there are no caches.</summary>
+    public IReadOnlyList<CacheStatus>? Status() =>
+        _now
+            ?.All.Select(static cache => new CacheStatus(
+                cache.Mark.Database,
+                cache.Mark.Prefix,
+                cache.Bytes,
+                cache.Mark.BytesMax,
+                cache.Evicted
+            ))
+            .ToList();
+
+    /// <summary>Takes the marks of the present topology. A cache keeps its state if it has the same keys as before.</summary>
+    public void Follow()
+    {
+        var (before, now) = parts.Cluster.While(cluster =>
+        {
+            var last = _now;
+            _now = SetOf(cluster.Topology, last);
+            return (last, _now);
+        });
+        foreach (var unmarked in before?.All.Except(now?.All ?? []) ?? [])
+        {
+            unmarked.Gate.Open();
+        }
+
+        if (before != now)
+        {
+            SurveyDue.Set();
+        }
+    }
+
+    /// <summary>Notes that a client uses a key.</summary>
+    public void NoteUse(Key key)
+    {
+        if (_now is { } set && set.CacheOf(key) is not null)
+        {
+            set.Reads.NoteOwn(KeyId.Of(key), Time);
+        }
+    }
+
+    /// <summary>Lines up a client's write of so many bytes and records. Returns null if its key is in no cache.</summary>
+    public WriteGate.Ticket? BeginWrite(Key key, long bytes, int records = 1) =>
+        _now?.CacheOf(key)?.Gate.Enter(bytes + ((long)records * (RecordBytes + key.Length)));
+
+    /// <summary>Notes the keys that a client's request uses, and lines it up if it may add to a cache. Otherwise returns null.</summary>
+    public WriteGate.Ticket? Begin(StoreCommand command, Words request)
+    {
+        if (_now is not { } set || !command.Takes(request.Count) || OnlyLooks(command))
+        {
+            return null;
+        }
+
+        var used = 0UL; // a bit for each cache
+        var keyBytes = 0;
+        foreach (var word in command.KeysOf(request))
+        {
+            var name = request.Word(word);
+            var index = set.Marks.IndexOf(request.Database, name);
+            keyBytes = Math.Max(keyBytes, name.Length);
+            used |= index < 0 ? 0 : 1UL << index;
+            if (index >= 0 && !command.MayGrow) // a write leaves its time in the record
+            {
+                set.Reads.NoteOwn(KeyId.Of(request.Database, name), Time);
+            }
+        }
+
+        if (!command.MayGrow && !(command.IsScript && command.IsWrite))
+        {
+            return null;
+        }
+
+        WriteGate.Ticket? ticket = null;
+        for (var index = 0; index < set.All.Length; index++)
+        {
+            // A script that names no key may write to any cache of its database.
+            var cache = set.All[index];
+            if ((used & (1UL << index)) != 0 || (keyBytes == 0 && cache.Mark.Database == request.Database))
+            {
+                ticket = cache.Gate.Enter(BytesOf(command, request, keyBytes), ticket);
+            }
+        }
+
+        return ticket;
+    }
+
+    /// <summary>Takes a change of one of this node's copies.</summary>
+    public void NoteApplied(in AppliedChange change)
+    {
+        if (_now is { } set && !change.HasFailed && CacheRecord.TryGetClientKey(change.Key, out var key) && set.CacheOf(key) is { } cache)
+        {
+            cache.Index.NoteWritten(key, CacheRecord.Of(change), Time);
+            if (cache.CountWritten(change.Bytes))
+            {
+                SurveyDue.Set();
+            }
+        }
+    }
+
+    // As in Redis, these commands do not count as a use.
+    private static bool OnlyLooks(StoreCommand command) =>
+        command.Name is "exists" or "type" or "ttl" or "pttl" or "expiretime" or "pexpiretime" or "object" or "memory";
+
+    // Estimates the bytes that a request adds, as if each argument became a record.
+    private static long BytesOf(StoreCommand command, Words request, int keyBytes)
+    {
+        var bytes = (command.PadsTo?.Invoke(request) ?? 0) + (Math.Max(1L, request.Count - 2) * (RecordBytes + keyBytes));
+        for (var word = 2; word < request.Count; word++)
+        {
+            bytes += request.Word(word).Length;
+        }
+
+        return bytes;
+    }
+
+    private CacheSet? SetOf(Topology topology, CacheSet? before)
+    {
+        var marks = topology.Settings.Caches;
+        if (marks.IsEmpty)
+        {
+            return null;
+        }
+
+        var reads = before?.Reads ?? new RecentReads();
+        return marks.Equals(before?.Marks) ? before : new CacheSet(marks, [.. marks.All.Select(CacheOf)], reads);
+
+        Cache CacheOf(CacheMark mark)
+        {
+            if (
+                before?.All.FirstOrDefault(cache => cache.Mark.HasKeysOf(mark)) is { } kept
+                && Inside(before.Marks, mark).SequenceEqual(Inside(marks, mark))
+            )
+            {
+                kept.Mark = mark;
+                return kept;
+            }
+
+            var gate = new WriteGate(Cache.AllowanceOf(mark, topology.Members.Length), SurveyDue, parts.Time);
+            return new Cache(mark, new CacheIndex(memory, reads), gate);
+        }
+
+        static IEnumerable<string> Inside(CacheMarks all, CacheMark mark) =>
+            all.All.Where(mark.Encloses).Select(static inner => inner.Prefix);
+    }
+}
+
+/// <summary>The caches under one list of marks, in its order.</summary>
+internal sealed record CacheSet(CacheMarks Marks, Cache[] All, RecentReads Reads)
+{
+    /// <summary>A hash of the databases and prefixes, by which members know that they mean the same caches.</summary>
+    public ulong Fingerprint { get; } =
+        Fnv1a.Hash(Encoding.UTF8.GetBytes(string.Concat(Marks.All.Select(static mark => $"{mark.Database} {mark.Prefix}\n"))));
+
+    /// <summary>Returns the cache of a client's key; null if it is in none.</summary>
+    public Cache? CacheOf(Key key) => Marks.IndexOf(key.Span) is >= 0 and var index ? All[index] : null;
+}

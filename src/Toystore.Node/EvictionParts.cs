@@ -1,0 +1,27 @@
+using Toystore.Node.Eviction;
+
+namespace Toystore.Node;
+
+/// <summary>The parts that keep marked caches within their sizes, wired together.</summary>
+internal sealed class EvictionParts
+{
+    public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs)
+    {
+        var parts = requests.Coordination;
+        Caches = new MarkedCaches(parts, basis.Seams.CacheMemory);
+        Survey = new CacheSurvey(parts, Caches);
+        Evictor = new Evictor(parts, Caches, Survey, jobs.Commands, basis.Seams.Log);
+        parts.Replica.Applied += Caches.NoteApplied;
+        parts.NoteCacheUse = Caches.NoteUse;
+        if (basis.Seams.Meter is { } meter)
+        {
+            CacheMetrics.Publish(meter, Caches);
+        }
+    }
+
+    public MarkedCaches Caches { get; }
+
+    public CacheSurvey Survey { get; }
+
+    public Evictor Evictor { get; }
+}
