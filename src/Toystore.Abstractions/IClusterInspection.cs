@@ -93,14 +93,14 @@ public sealed record OwnerCopy(
 /// <param name="Dot">The name of the write: the node that coordinated it, and a reading of that node's clock.</param>
 /// <param name="At">The time of the write, by that clock.</param>
 /// <param name="Deleted">True for a delete.</param>
-/// <param name="Bytes">Length of the value.</param>
+/// <param name="Bytes">The length of the value; for a head, that of the names and values of the elements in its record.</param>
 /// <param name="ContentType">The content type that the client gave; null if it gave none.</param>
 /// <param name="ExpiresAt">The time at which the value expires; null for never.</param>
 public sealed record CopyVersion(string Dot, DateTimeOffset At, bool Deleted, long Bytes, string? ContentType, DateTimeOffset? ExpiresAt)
 {
     /// <summary>
-    /// The type of the collection whose head this version is: <c>hash</c>, <c>set</c>, <c>zset</c>, <c>list</c> or <c>stream</c>. A head
-    /// has no bytes; the elements are records of their own. Null for a value or a delete.
+    /// The type of the collection whose head this version is: <c>hash</c>, <c>set</c>, <c>zset</c>, <c>list</c> or <c>stream</c>.
+    /// Null for a value or a delete.
     /// </summary>
     public string? Collection { get; init; }
 }

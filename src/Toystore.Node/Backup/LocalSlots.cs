@@ -140,7 +140,11 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
 
     // Collections are read through their first owners, so the bytes of their records need not travel.
     private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
-        request.Detail == SlotDetail.Values && !container.Has(ValueKind.Element) ? container : container.WithoutValues();
+        request.Detail == SlotDetail.Values
+        && !container.Has(ValueKind.Element)
+        && container.Siblings is not [{ Kind: ValueKind.Collection }]
+            ? container
+            : container.WithoutValues();
 
     private bool Knows(Slot slot) => parts.Replica.Known?.Knows(slot) != false && !floors.IsLost(slot);
 

@@ -80,17 +80,18 @@ internal sealed class CopyReader(Func<ClusterSnapshot> cluster, Replica replica,
         var versions = new List<CopyVersion>();
         foreach (var sibling in container.Siblings)
         {
+            var head = CollectionHead.Read(sibling);
             versions.Add(
                 new CopyVersion(
                     sibling.Dot.ToString(),
                     sibling.Dot.Time.Physical.ToDateTimeOffset(),
                     sibling.Kind == ValueKind.Tombstone,
-                    sibling.Kind == ValueKind.Collection ? 0 : sibling.Value.Length,
-                    sibling.ContentType,
+                    head is null ? sibling.Value.Length : PackedBytesOf(head, container),
+                    head is null ? sibling.ContentType : null,
                     sibling.ExpiresAt?.ToDateTimeOffset()
                 )
                 {
-                    Collection = CollectionHead.Read(sibling)?.Type.Name(),
+                    Collection = head?.Type.Name(),
                 }
             );
         }
@@ -99,10 +100,21 @@ internal sealed class CopyReader(Func<ClusterSnapshot> cluster, Replica replica,
             owner.ToString(),
             null,
             unknowing,
-            versions.Count == 0 ? null : container.Digest.ToString("x16", CultureInfo.InvariantCulture),
+            container.Digest == 0 ? null : container.Digest.ToString("x16", CultureInfo.InvariantCulture),
             CopyText.Of(container.Context),
             versions
         );
+    }
+
+    private static int PackedBytesOf(CollectionHead head, Container record)
+    {
+        var bytes = 0;
+        foreach (var element in record.Packed)
+        {
+            bytes += head.Generations.Contains(element.Generation) ? element.Name.Length + element.Value.Length : 0;
+        }
+
+        return bytes;
     }
 
     private string ProblemOf(NodeId owner, PeerReply reply) =>

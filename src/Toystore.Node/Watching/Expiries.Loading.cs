@@ -96,7 +96,7 @@ internal sealed partial class Expiries
                 _keys.Add(key, end);
             }
 
-            if (hashes is not null && container.Has(ValueKind.Collection) && MayBeHash(record, bytes))
+            if (hashes is not null && container.Has(ValueKind.Collection) && MayHaveFieldRecords(record, bytes))
             {
                 hashes.Add(key);
             }
@@ -115,10 +115,11 @@ internal sealed partial class Expiries
         }
     }
 
-    private static bool MayBeHash(in StoreKey record, ReadOnlySpan<byte> bytes) =>
+    // A field that expires is never packed.
+    private static bool MayHaveFieldRecords(in StoreKey record, ReadOnlySpan<byte> bytes) =>
         !RecordFormat.TryDecode(record, bytes.ToArray(), out var container, out _)
         || container.Siblings is not [var head]
-        || ExpiringFields.IsHeadOfHash(head);
+        || (ExpiringFields.IsHeadOfHash(head) && head.ContentType != MediaTypes.OfPackedHead);
 
     // A prefix to read, and the first entry of each queue that is wanted.
     private sealed record Load(ReadOnlyMemory<byte> Prefix, (UnixTime Due, Key Key) KeysFrom, (UnixTime Due, Key Key) FieldsFrom);

@@ -169,7 +169,7 @@ public sealed class SurveyTests
     public void A_collection_is_what_its_owners_answer_and_not_the_elements_that_wait_to_be_cleared() =>
         TestCluster.Run(Three, async cluster =>
         {
-            await cluster.AskAsync(0, "sadd cart x y");
+            await cluster.AskAsync(0, $"sadd cart {new string('x', 3000)} {new string('y', 3000)}"); // too long to be packed
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Cart));
             Assert.Equal(3, await cluster.RecordsAsync(0));
             Assert.Equal(("", null), await ContentAsync(cluster, 1));
@@ -178,6 +178,20 @@ public sealed class SurveyTests
             await Pump.SettleAsync();
             Assert.Equal(("collection", null), await ContentAsync(cluster, 1));
             Assert.Equal(("z", null), await ElementsAsync(cluster, 1, "cart"));
+        });
+
+    [Fact]
+    public void The_hash_of_a_slot_with_packed_elements_is_the_root_of_its_owners() => TestCluster.Run(Three, async cluster =>
+        {
+            foreach (var request in (string[])["sadd cart x y", "sadd cart z", "srem cart x"])
+            {
+                await cluster.AskAsync(0, request);
+                await cluster.PassAsync(100);
+                var root = Assert.NotNull(await RootAsync(cluster, 1));
+                Assert.Equal(root, (await ReadAsync(cluster, 0)).Hash);
+            }
+
+            Assert.Equal(1, await cluster.RecordsAsync(0));
         });
 
     [Fact]

@@ -1,7 +1,9 @@
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Operators;
@@ -19,6 +21,20 @@ public sealed class CopyReaderTests
             Assert.All(report.Copies, copy =>
                 Assert.True(copy is { Problem: null, Hash: not null, Versions: [{ Deleted: false, Bytes: 5 }] })
             );
+        });
+
+    [Fact]
+    public void A_head_shows_the_bytes_of_its_packed_elements_and_no_content_type() =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            await cluster.AskAsync(0, "hset k a 12 gone 3");
+            await cluster.AskAsync(0, "hset k b 456");
+            await cluster.AskAsync(0, "hdel k gone");
+            await cluster.PassAsync(100);
+            var report = await cluster.Nodes[0].Engine.Inspection.CopiesAsync("k");
+            Assert.True(report.Agree);
+            var head = Assert.Single(report.Copies[0].Versions);
+            Assert.Equal(("hash", 7, null), (head.Collection, head.Bytes, head.ContentType));
         });
 
     [Fact]
