@@ -15,13 +15,18 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
     /// <summary>The field of a counter.</summary>
     public const string CounterField = "n";
 
+    /// <summary>The type that a key gets when its type is changed. No shared collection has it.</summary>
+    public const KeyType OtherType = KeyType.SortedSet;
+
     private const int ElementHeaderBytes = 16;
 
     private readonly Dictionary<(Key Key, string Name), Item> _items = [];
     private readonly Dictionary<Key, List<Item>> _itemsOf = [];
     private readonly Dictionary<Key, List<CommandOp>> _commandsOf = [];
     private readonly Dictionary<Key, List<StoredVersion>> _versionsOf = [];
+    private readonly Dictionary<Key, List<StoredVersion>> _packedOf = [];
     private readonly HashSet<Dot> _dots = [];
+    private readonly HashSet<PackedVersion> _packed = [];
 
     private CollectionPlan Plan => cluster.Collections!;
 
@@ -45,6 +50,9 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
 
     /// <summary>Returns the versions of a record, in the order in which they were first stored.</summary>
     public IReadOnlyList<StoredVersion> VersionsOf(Key record) => _versionsOf.GetValueOrDefault(record) ?? [];
+
+    /// <summary>Returns the packed elements of a key, in the order in which they were first stored.</summary>
+    public IReadOnlyList<StoredVersion> PackedOf(Key key) => _packedOf.GetValueOrDefault(key) ?? [];
 
     /// <summary>Returns the item of a key with a name; null if there is none.</summary>
     public Item? Find(Key key, string name) => _items.GetValueOrDefault((key, name));
@@ -140,11 +148,21 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
                 : HeldRecord.Of(record, change.Bytes).Under(history.Ledger.FloorOf(node, Slot.Of(record)));
             foreach (var sibling in held.Container.Siblings.ToArray().Where(sibling => _dots.Add(sibling.Dot)))
             {
-                together.Add(
-                    new StoredVersion(record, sibling, held, history.Tick(), TimeSpan.FromTicks(cluster.Loop.Now), together, isHint)
-                );
+                together.Add(VersionOf(sibling));
                 Add(node, collection, together[^1]);
+                NoteDrops(node, together[^1]);
             }
+
+            foreach (var packed in PackedVersion.AllIn(held.Container).Where(_packed.Add))
+            {
+                together.Add(VersionOf(new Sibling(packed.Dot, default, kind: ValueKind.Element)) with { Packed = packed });
+                Add(_packedOf, record, together[^1]);
+                (Find(record, packed.ItemName) ?? Moved(record, packed.ItemName))?.Versions.Add(together[^1]);
+                Trace(node, together[^1], $"packed {packed.ItemName}");
+            }
+
+            StoredVersion VersionOf(Sibling sibling) =>
+                new(record, sibling, held, history.Tick(), TimeSpan.FromTicks(cluster.Loop.Now), together, isHint);
         }
     }
 
@@ -184,6 +202,9 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             case Reply.Array(var each) when command.Kind == CommandKind.AddTogether:
                 command.Items.Zip(each).ToList().ForEach(static pair => pair.First.IsRefused = pair.Second is Reply.Error);
                 break;
+            case Reply.Array([Reply.Integer(var deleted), _]) when command.ChangesType:
+                command.Number = deleted;
+                break;
             default:
                 break;
         }
@@ -205,14 +226,26 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         }
 
         var what = isHead ? $"the key's {kind}" : string.Join(",", VersionsOf(version.Record).Select(Carried).OfType<string>().TakeLast(1));
-        cluster.Trace.Note(
-            string.Create(CultureInfo.InvariantCulture, $"n{node + 1:x}"),
-            $"first {(version.IsHint ? "keeps" : "stores")} {(!isHead && kind == ValueKind.Tombstone ? "the removal of " : "")}{what} in {collection.Key}: {version.Dot} in {version.Held.Container}"
-        );
+        Trace(node, version, !isHead && kind == ValueKind.Tombstone ? $"the removal of {what}" : what);
 
         static string? Carried(StoredVersion version) =>
             version.Sibling.Kind == ValueKind.Element ? NameIn(version.Record, version.Sibling) : null;
     }
+
+    private void NoteDrops(int node, StoredVersion write)
+    {
+        foreach (var element in PackedOf(write.Record).Where(element => !element.DroppedBy.Exists(write.Knows) && write.Follows(element)))
+        {
+            element.DroppedBy.Add(write);
+            Trace(node, write, $"the removal of {element.Packed!.ItemName}");
+        }
+    }
+
+    private void Trace(int node, StoredVersion version, string what) =>
+        cluster.Trace.Note(
+            string.Create(CultureInfo.InvariantCulture, $"n{node + 1:x}"),
+            $"first {(version.IsHint ? "keeps" : "stores")} {what} in {CollectionOf(version.Record)!.Key}: {version} in {version.Held.Container}"
+        );
 
     // Returns the item that a move has brought to a list; null if no move could have.
     private Item? Moved(Key target, string name)
@@ -236,7 +269,8 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .Where(command.MayHaveWritten)
             .ToList();
         var own = command.Items.SelectMany(static item => item.Versions).ToList();
-        var until = own.Count > 0 && own.Count == command.Items.Count && own[0].Batch.Count > 1 ? own[0].Batch[^1].Moment : long.MaxValue;
+        var isOneBatch = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
+        var until = isOneBatch ? own[0].Batch[^1].Moment : long.MaxValue;
         var holders = history
             .Ledger.OwnersOf(command.Key)
             .Count(owner =>

@@ -24,7 +24,7 @@ internal enum CommandKind
     /// <summary>RPOPLPUSH within one slot.</summary>
     Move,
 
-    /// <summary>DEL.</summary>
+    /// <summary>DEL, alone or in a transaction that creates the key again with another type.</summary>
     Delete,
 
     /// <summary>PEXPIRE.</summary>
@@ -56,6 +56,9 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
 
     /// <summary>The field that a removal names.</summary>
     public string? Field { get; init; }
+
+    /// <summary>True for a delete that leaves a collection of <see cref="CommandHistory.OtherType"/>.</summary>
+    public bool ChangesType { get; init; }
 
     /// <summary>The items that it adds.</summary>
     public List<Item> Items { get; } = [];

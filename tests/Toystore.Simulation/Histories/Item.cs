@@ -58,11 +58,21 @@ internal sealed record StoredVersion(
 {
     public Dot Dot => Sibling.Dot;
 
+    /// <summary>The element, if this is a packed one; <see cref="Sibling"/> then has only its dot.</summary>
+    public PackedVersion? Packed { get; init; }
+
+    /// <summary>
+    /// The writes of the key that have dropped this packed element, which leaves no tombstone. A write that merely follows one of these
+    /// is not listed, or any later removal would excuse a lost element.
+    /// </summary>
+    public List<StoredVersion> DroppedBy { get; } = [];
+
     /// <summary>True if its writer may have known of another version of the record.</summary>
     public bool Knows(StoredVersion other) => Record == other.Record && Held.StateOf(other.Dot) != DotState.Unheard;
 
     /// <summary>True if another version of the record was replaced where this one was stored.</summary>
-    public bool Follows(StoredVersion other) => Record == other.Record && Held.StateOf(other.Dot) == DotState.Replaced;
+    public bool Follows(StoredVersion other) =>
+        Knows(other) && (other.Packed is { } packed ? !packed.IsIn(Held.Container) : Held.StateOf(other.Dot) == DotState.Replaced);
 
-    public override string ToString() => $"{Dot}";
+    public override string ToString() => Packed is null ? $"{Dot}" : $"{Dot}#{Packed.Number}";
 }

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Collections;
 
 namespace Toystore.Simulation.Histories;
 
@@ -11,8 +12,8 @@ namespace Toystore.Simulation.Histories;
 /// that was written with it. So an add on the other side of a partition is not excused by a delete that merely came later.
 /// </para>
 /// <para>
-/// Two things end a collection whatever they knew, because the last write decides between them and a head: a string, and an expiry. Only
-/// what was added with them in view is safe from them.
+/// Two things end a collection whatever they knew, because the last write decides between them and a head: another type, and an expiry.
+/// Only what was added with them in view is safe from them.
 /// </para>
 /// </remarks>
 internal sealed class ItemExpectations(IClusterUnderTest cluster, History history, CommandHistory commands)
@@ -26,11 +27,30 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             || commands
                 .VersionsOf(item.Key)
                 .Any(version =>
-                    version.Sibling.Kind == ValueKind.Bytes
-                        ? heads.Count == 0 || heads.Exists(head => !head.Follows(version))
-                        : MayHaveExpired(version) && (heads.Count == 0 || heads.Exists(head => !head.Follows(version)))
+                    (IsOfOtherType(version.Sibling) || MayHaveExpired(version))
+                    && (heads.Count == 0 || heads.Exists(head => !head.Follows(version)))
                 );
     }
+
+    /// <summary>True if a version of a key is a string, or the head of a collection of another type.</summary>
+    public static bool IsOfOtherType(Sibling version) =>
+        version.Kind == ValueKind.Bytes || CollectionHead.Read(version)?.Type == CommandHistory.OtherType;
+
+    /// <summary>
+    /// True if a read may lack the field of a packed item, because a record has replaced it that the read need not see. The record must
+    /// have been stored no later than the write that dropped the item.
+    /// </summary>
+    public bool MayLackReplacement(Item item, CommandOp read) =>
+        commands
+            .ItemsOf(item.Key)
+            .Any(later =>
+                HasReplaced(later, item)
+                && (
+                    HasUnpacked(later, item)
+                        ? WasAnyLost(later.Versions) || (read.Client != Operation.LastReader && !MustKnow(later, read))
+                        : MayLackReplacement(later, read)
+                )
+            );
 
     /// <summary>True if a command that may have happened may have taken an item from its key.</summary>
     public bool MayRemove(CommandOp command, Item item) => MayRemove(command, item, HeadsOf(item));
@@ -91,9 +111,9 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
     /// <summary>True if disks have lost one of some versions of a key, in a way that atomic operations need not survive.</summary>
     public bool IsLossExcused(Key key, IEnumerable<StoredVersion> versions) => !MustKeepAtomic(key) && WasAnyLost(versions);
 
-    /// <summary>Returns the tombstones that know a version of an item.</summary>
+    /// <summary>Returns the tombstones that know a version of an item, and the writes that have dropped a packed one.</summary>
     public List<StoredVersion> RemovalsOf(Item item) =>
-        [.. SuccessorsOf(item).Where(static later => later.Sibling.Kind == ValueKind.Tombstone)];
+        [.. SuccessorsOf(item).Where(later => later.Sibling.Kind == ValueKind.Tombstone || later.Record == item.Key)];
 
     /// <summary>True if an item may have been moved to this list twice, because disks have lost the first move.</summary>
     public bool MayBeTwice(Item item) =>
@@ -124,7 +144,15 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
         && item.Versions is [.., var last]
         && later.Versions is [var first, ..]
         && first.Moment > last.Moment
-        && first.Follows(last);
+        && (first.Follows(last) || HasUnpacked(later, item));
+
+    // True if the write of a record has dropped a packed item: in the same batch, or in a second commit.
+    private static bool HasUnpacked(Item later, Item item) =>
+        later.Versions is [{ Packed: null } record, ..]
+        && item.Versions[^1]
+            .DroppedBy.Exists(drop =>
+                drop.Batch == record.Batch || (drop.Moment > record.Moment && later.Adder?.MayHaveWritten(drop) == true)
+            );
 
     // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
     private bool IsStrict(CommandOp read) =>
@@ -141,7 +169,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
     private List<StoredVersion> HeadsOf(Item item) =>
         [
             .. item.Versions.SelectMany(version =>
-                version.Batch.FirstOrDefault(other => other.Record == item.Key) is { } head
+                version.Batch.FirstOrDefault(other => other.Record == item.Key && other.Packed is null) is { } head
                     ? [head]
                     : commands
                         .VersionsOf(item.Key)
@@ -151,8 +179,8 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
 
     private IEnumerable<StoredVersion> SuccessorsOf(Item item) =>
         item
-            .Versions.SelectMany(version => commands.VersionsOf(version.Record))
-            .Where(later => !item.Versions.Contains(later) && item.Versions.Exists(later.Knows))
+            .Versions.SelectMany(version => version.Packed is null ? commands.VersionsOf(version.Record) : version.DroppedBy)
+            .Where(later => !item.Versions.Exists(own => own.Dot == later.Dot) && item.Versions.Exists(later.Knows))
             .DistinctBy(static later => later.Dot);
 
     private IEnumerable<StoredVersion> EndsOf(CommandOp command) => commands.VersionsOf(command.Key).Where(command.MayHaveWritten);

@@ -27,6 +27,7 @@ internal static class Catalogue
             PlainMutations.All,
             BatchMutations.All,
             CollectionMutations.All,
+            PackingMutations.All,
             CounterMutations.All,
             BackupMutations.All,
             PartitionMutations.All,

@@ -58,11 +58,14 @@ internal sealed class BatchesWhole(IClusterUnderTest cluster, CommandHistory com
     private bool Shows(Item item) => commands.Last[item.Key].Shown.Contains((item.Field, item.Name));
 
     private bool IsMissing(Item item) =>
-        !commands.Last[item.Key].Shown.Exists(shown => shown.Field == item.Field) && !expectations.MayBeGone(item);
+        !commands.Last[item.Key].Shown.Exists(shown => shown.Field == item.Field)
+        && !expectations.MayBeGone(item)
+        && !expectations.MayLackReplacement(item, commands.Last[item.Key]);
 
-    // A command of a transaction fails alone if its key holds a string, and only a reply would say so.
+    // A command of a transaction fails alone if its key holds another type, and only a reply would say so.
     private bool MayHaveFailed(Item item) =>
-        item.Versions.Count == 0 && commands.CommandsOf(item.Key).Any(static command => command.Kind == CommandKind.PlainSet);
+        item.Versions.Count == 0
+        && commands.CommandsOf(item.Key).Any(static command => command.Kind == CommandKind.PlainSet || command.ChangesType);
 
     private void Report(string text) => cluster.Violations.Add(FailureKind.Outcome, nameof(BatchesWhole), text);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
@@ -60,7 +61,9 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
             var copies = history.Ledger.OwnersOf(record).Select(owner => history.Ledger.Visible(owner, record)).ToList();
             if (
                 !copies.TrueForAll(copy =>
-                    copy is { IsReadable: true, IsComplete: true } && copy.Container.Digest == copies[0].Container.Digest
+                    copy is { IsReadable: true, IsComplete: true }
+                    && copy.Container.Digest == copies[0].Container.Digest
+                    && PackedVersion.AllIn(copy.Container).SequenceEqual(PackedVersion.AllIn(copies[0].Container))
                 )
             )
             {
@@ -100,25 +103,32 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
         return null;
     }
 
-    // Returns the names of the elements that a head shows, sorted.
+    // Returns the names of the elements that a head shows, sorted. Of several versions, packed or not, the last one shows.
     private string OnDisks(Key key)
     {
         var owner = history.Ledger.OwnersOf(key).First();
         var now = UnixTime.From(cluster.WallClock(owner));
-        if (CollectionHead.Of(history.Ledger.Visible(owner, key).Container, now) is not { } head || !head.IsAlive(now))
+        var held = history.Ledger.Visible(owner, key).Container;
+        if (CollectionHead.Of(held, now) is not { } head || !head.IsAlive(now))
         {
             return "";
         }
 
-        var names =
+        var inRecords =
             from record in commands.Records
             where record != key && commands.CollectionOf(record)!.Key == key
-            let shown = history
-                .Ledger.Visible(owner, record)
-                .Container.Siblings.ToArray()
-                .LastOrDefault(version => ElementRecords.GenerationOf(version) is { } its && head.Generations.Contains(its))
-            where shown is not null
-            select CommandHistory.NameIn(record, shown);
+            from version in history.Ledger.Visible(owner, record).Container.Siblings.ToArray()
+            where ElementRecords.GenerationOf(version) is { } its && head.RecordGenerations.Contains(its)
+            let name = Encoding.Latin1.GetString(record.Span[(ElementKeys.PrefixOf(key).Length + 1)..])
+            select (Name: name, version.Dot, ItemName: CommandHistory.NameIn(record, version));
+        var packed =
+            from version in PackedVersion.AllIn(held)
+            where head.Generations.Contains(version.Generation)
+            select (version.Name, version.Dot, version.ItemName);
+        var names = inRecords
+            .Concat(packed)
+            .GroupBy(static version => version.Name)
+            .Select(static versions => versions.MaxBy(static version => version.Dot).ItemName);
         return string.Join(" ", names.Order(StringComparer.Ordinal));
     }
 

@@ -46,6 +46,7 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
 
     private List<StoredVersion> VersionsOf(Key key) =>
         [
+            .. commands.PackedOf(key),
             .. commands
                 .Records.Where(record => record != key && commands.CollectionOf(record)!.Key == key)
                 .SelectMany(commands.VersionsOf)

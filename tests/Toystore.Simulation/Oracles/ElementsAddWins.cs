@@ -34,6 +34,7 @@ internal sealed class ElementsAddWins(IClusterUnderTest cluster, CommandHistory 
             !last.Shown.Exists(shown => shown.Field == item.Field)
             && expectations.MustKnow(item, last)
             && !expectations.MayBeGone(item)
+            && !expectations.MayLackReplacement(item, last)
         )
         {
             Report(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
@@ -42,26 +43,61 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
 
             foreach (var node in Enumerable.Range(0, cluster.Nodes).Where(node => cluster.IsUp(node) && !history.Ledger.IsRetired(node)))
             {
-                var held = history.Ledger.Bare(node, record).Container;
-                var shows =
-                    record == last.Key
-                        ? last.Told != Told.Done || last.Shown.Count > 0 || held.Has(ValueKind.Bytes)
-                        : held
-                            .Siblings.ToArray()
-                            .Any(version =>
-                                ElementRecords.GenerationOf(version) is not null
-                                && last.Shown.Exists(shown => shown.Name == CommandHistory.NameIn(record, version))
-                            );
-                if (!held.Siblings.IsEmpty && !shows)
+                var (held, ofKey) = (history.Ledger.Bare(node, record).Container, history.Ledger.Bare(node, last.Key).Container);
+                if ((record == last.Key ? RestOfKey(held, last) : RestOfElement(record, held, ofKey, last)) is { } rest)
                 {
-                    return $"{DotLedger.IdOf(node)} still holds {Describe(held.Siblings[^1])} of {last.Key}, {held}, under the floor {history.Ledger.FloorOf(node, Slot.Of(record))}, and of its key {history.Ledger.Bare(node, last.Key).Container}: {last}.";
+                    return $"{DotLedger.IdOf(node)} still holds {rest} of {last.Key}, {held}, under the floor {history.Ledger.FloorOf(node, Slot.Of(record))}, and of its key {ofKey}: {last}.";
                 }
-
-                string Describe(Sibling version) =>
-                    version.Kind == ValueKind.Element ? CommandHistory.NameIn(record, version) : $"a {version.Kind}";
             }
         }
 
         return null;
     }
+
+    private string? RestOfKey(Container held, CommandOp last)
+    {
+        if (held.LastWrite is { } version && last is { Told: Told.Done, Shown: [] } && !held.Has(ValueKind.Bytes))
+        {
+            return $"a {version.Kind}";
+        }
+
+        var ofOtherType = HeadOfOtherType(held)?.Generations ?? [];
+        return PackedVersion
+            .AllIn(held)
+            .Find(element => !ofOtherType.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
+            ?.ToString();
+    }
+
+    private string? RestOfElement(Key record, Container held, Container ofKey, CommandOp last)
+    {
+        var ofOtherType = HeadOfOtherType(ofKey)?.RecordGenerations ?? [];
+        var packed = PackedVersion.AllIn(ofKey);
+        foreach (var version in held.Siblings.ToArray().Where(static version => version.Kind == ValueKind.Element))
+        {
+            var name = CommandHistory.NameIn(record, version);
+            var isHidden = packed.Exists(element => element.Name == FieldOf(name, last));
+            if (
+                isHidden
+                || last.Shown.Exists(shown => shown.Name == name)
+                || ofOtherType.Contains(ElementRecords.GenerationOf(version)!.Value)
+            )
+            {
+                return null;
+            }
+        }
+
+        return held.LastWrite switch
+        {
+            null => null,
+            { Kind: ValueKind.Element } element => CommandHistory.NameIn(record, element),
+            var other => $"a {other.Kind}",
+        };
+    }
+
+    private bool ShowsFieldOf(string name, CommandOp last) => last.Shown.Exists(shown => shown.Field == FieldOf(name, last));
+
+    private string FieldOf(string name, CommandOp last) => commands.Find(last.Key, name)?.Field ?? CommandHistory.CounterField;
+
+    private CollectionHead? HeadOfOtherType(Container ofKey) =>
+        CollectionHead.Of(ofKey, UnixTime.From(history.Clocks.Latest)) is { Type: CommandHistory.OtherType } head ? head : null;
 }

@@ -16,12 +16,14 @@ internal sealed class OracleSet
     private readonly IReadOnlyList<IOracle> _oracles;
     private readonly Bounds _bounds;
     private readonly Decrees _decrees;
+    private readonly PackedRecords _packed;
 
     public OracleSet(IClusterUnderTest cluster)
     {
         _cluster = cluster;
         History = new History(cluster);
         _bounds = new Bounds(cluster, History.Ledger);
+        _packed = new PackedRecords(cluster, History.Commands);
         Levels = new Levels(cluster);
         _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
         var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
@@ -96,6 +98,7 @@ internal sealed class OracleSet
         History.Ledger.Written(node, batch, synced);
         History.Commands.Written(node, batch);
         History.Counters.Written(node, batch);
+        _packed.Written(node, batch);
         Levels.Written(node, batch);
         _decrees.Written(node, batch);
     }

@@ -78,6 +78,7 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
             CommandKind.Remove => RemoveAsync(collection),
             CommandKind.Pop => SendAsync(kind, key, Words.Of(collection.Type == KeyType.Set ? "spop" : chance.Pick(["lpop", "rpop"]), key)),
             CommandKind.Move => SendAsync(kind, key, Words.Of("rpoplpush", key, CollectionPlan.MovedTo)),
+            CommandKind.Delete when Plan.TypeChanges > 0 && chance.Hits(Plan.TypeChanges) => ChangeTypeAsync(key),
             CommandKind.Delete => SendAsync(kind, key, Words.Of("del", key)),
             CommandKind.Expire => SendAsync(kind, key, Words.Of("pexpire", key, chance.Next(50, 2000))),
             CommandKind.PlainDelete or CommandKind.PlainSet => WritePlainAsync(kind, key),
@@ -116,6 +117,12 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         };
         var job = new Job([words.Kept()]);
         return SendAsync(new CommandOp(client, _node, collection.Key, CommandKind.Remove, TextOf(job)) { Field = field }, job);
+    }
+
+    private Task<CommandOp> ChangeTypeAsync(Key key)
+    {
+        var job = new Job([Words.Of("del", key).Kept(), Words.Of("zadd", key, 2, "other").Kept()]) { IsTransaction = true };
+        return SendAsync(new CommandOp(client, _node, key, CommandKind.Delete, TextOf(job)) { ChangesType = true }, job);
     }
 
     private async Task IncrementWatchedAsync(Key key)
@@ -163,6 +170,13 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"m{client}.{++_names}");
         var field = mayRepeat && collection.Type == KeyType.Hash && chance.Hits(0.4) ? RecentField(collection) : null;
+
+        // Most long items overwrite a field, so that a record replaces a packed element.
+        if (Plan.LongItems > 0 && chance.Hits(field is null ? Plan.LongItems / 10 : Plan.LongItems))
+        {
+            name = name.PadRight(Plan.Packing.BytesMax + 1, '~');
+        }
+
         return new Item(collection.Key, field ?? name, name);
     }
 

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Collections;
 using Toystore.Simulation.Histories;
 
 namespace Toystore.Simulation.Workloads;
@@ -36,6 +37,18 @@ internal sealed record CollectionPlan
     /// <summary>True if no disk of the run ever fails, hangs or loses anything.</summary>
     public required bool HasSoundDisks { get; init; }
 
+    /// <summary>The limits up to which nodes pack elements into the record of their key.</summary>
+    public required PackingLimits Packing { get; init; }
+
+    /// <summary>The share of added items that are too long to be packed: 0..1.</summary>
+    public double LongItems { get; init; }
+
+    /// <summary>The share of deletes that create their key again with another type: 0..1.</summary>
+    public double TypeChanges { get; init; }
+
+    /// <summary>True if the cluster is founded without packing, and raised to its level while clients work.</summary>
+    public bool RaisesLevel { get; init; }
+
     public override string ToString() =>
-        $"{Clients} clients on {string.Join(" ", Keys.Select(collection => collection.Key))} ({string.Join(" ", Mix.Select(share => share.Kind))}){(CacheBytes < 1 << 20 ? $", {CacheBytes} bytes for them" : "")}";
+        $"{Clients} clients on {string.Join(" ", Keys.Select(collection => collection.Key))} ({string.Join(" ", Mix.Select(share => share.Kind))}){(CacheBytes < 1 << 20 ? $", {CacheBytes} bytes for them" : "")}, packing {Packing.ElementsMax} elements in {Packing.BytesMax} bytes{(RaisesLevel ? " after a raise of the level" : "")}";
 }

@@ -74,7 +74,8 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
             new Proposals(world, world.For("proposals")).RunAsync(() => _isOver),
             _reshaping.RunAsync(() => _isOver),
-            _upgrades.RunAsync(() => _isOver)
+            _upgrades.RunAsync(() => _isOver),
+            RaiseLevelAsync()
         );
         _faults.Schedule(faults);
         var workload = new Workload(world, world.Oracles.History, world.Shape.Work);
@@ -129,6 +130,16 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             CallOutcome.Refused => Told.NotDone,
             _ => Told.Unknown,
         };
+
+    private async Task RaiseLevelAsync()
+    {
+        if (world.Shape.Collections is { RaisesLevel: true })
+        {
+            var chance = world.For("raise");
+            await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 2));
+            await new LevelRaise(world, chance).RunAsync();
+        }
+    }
 
     private Task ShopAsync(long until) =>
         world.Shape.Carts is { } plan

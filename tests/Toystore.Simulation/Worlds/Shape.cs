@@ -2,6 +2,7 @@ using System.Globalization;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Changes;
+using Toystore.Node.Collections;
 using Toystore.Node.Healing;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Faults;
@@ -72,6 +73,9 @@ internal sealed record Shape
     /// <summary>From this seed on clients work on collections.</summary>
     public const ulong FirstCollecting = 15_000_000;
 
+    /// <summary>From this seed on collections cross the packing limits all the time.</summary>
+    public const ulong FirstPacking = 16_000_000;
+
     /// <summary>From this seed on clients work on counters that merge.</summary>
     public const ulong FirstCounting = 17_000_000;
 
@@ -117,9 +121,15 @@ internal sealed record Shape
     /// <summary>A node's memory for collections, in bytes. With 0, each round loads its collections again.</summary>
     public long CollectionCacheBytes => Collections?.CacheBytes ?? (BatchesSingleWrites ? CollectionPlan.AmpleCacheBytes : 0);
 
+    /// <summary>The limits up to which nodes pack elements into the record of their key.</summary>
+    public PackingLimits Packing { get; init; } = PackingLimits.Default;
+
     /// <summary>True if no switch forces the nodes onto a path that they seldom take for users.</summary>
     public bool RunsAsShipped =>
-        BatchesSingleWrites && PromptHintsMax == NodeSeams.DefaultPromptHintsMax && CollectionCacheBytes == CollectionPlan.AmpleCacheBytes;
+        BatchesSingleWrites
+        && PromptHintsMax == NodeSeams.DefaultPromptHintsMax
+        && CollectionCacheBytes == CollectionPlan.AmpleCacheBytes
+        && Packing == PackingLimits.Default;
 
     /// <summary>How the cluster is backed up and restored; null if it is not.</summary>
     public BackupPlan? Backups { get; init; }
@@ -310,6 +320,7 @@ internal sealed record Shape
             CallsMax = chance.Hits(0.15) ? chance.Next(2, 9) : 4096,
             QueuedBytesMax = chance.Hits(0.15) ? chance.Next(4 << 10, 128 << 10) : 64 << 20,
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
+            Packing = Themes.PackingOf(seed),
             Shuffles = chance.Hits(0.7),
             Settings = new(Chance.For(seed, "command order").Pick([CommandOrder.Slot, CommandOrder.All]), WithoutMajority.Merge),
             BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
@@ -353,6 +364,11 @@ internal sealed record Shape
         if (seed >= FirstCounting)
         {
             return Themes.Count(shape, Chance.For(seed, "counters"));
+        }
+
+        if (seed >= FirstPacking)
+        {
+            return Themes.Pack(shape, Chance.For(seed, "packing"), seed);
         }
 
         if (seed >= FirstCollecting)

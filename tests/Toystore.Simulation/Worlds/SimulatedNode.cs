@@ -133,7 +133,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     var running = Running = new NodeLifetime(
                         setup with
                         {
-                            LevelToFound = world.Shape.Order is { RaisesLevel: true } ? ClusterLevel.OfOneOrder - 1 : life.Level,
+                            LevelToFound = world.Shape is { Order.RaisesLevel: true } or { Collections.RaisesLevel: true }
+                                ? ClusterLevel.OfOneOrder - 1
+                                : life.Level,
                             SettingsToFound = world.Shape.Settings,
                         },
                         world.Options,
@@ -144,6 +146,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             Healing = world.Shape.Healing,
                             Moves = world.Shape.Moves,
                             CollectionCacheBytes = world.Shape.CollectionCacheBytes,
+                            Packing = world.Shape.Packing,
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                             PromptHintsMax = world.Shape.PromptHintsMax,

@@ -55,6 +55,7 @@ internal static partial class Themes
                 Pause = duration * clients / chance.Next(200, 500),
                 Timeout = patience,
                 CacheBytes = chance.Pick([1L, 2000, CollectionPlan.AmpleCacheBytes, CollectionPlan.AmpleCacheBytes]),
+                Packing = some.Packing,
                 HasSoundDisks = some.FaultKinds.All(kind =>
                     kind is < FaultKind.PowerLoss or FaultKind.Stop or FaultKind.KillSome or FaultKind.Bridge
                 ),

@@ -1,0 +1,119 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes about packed collections, in the order of the rules of docs/protocols/packed.md.</summary>
+internal static class PackingMutations
+{
+    private const int First = (int)(Shape.FirstPacking + Shape.FirstBatched);
+
+    private const string Container = "src/Toystore.Core/Versions/Container.cs";
+    private const string Element = "src/Toystore.Core/Versions/PackedElement.cs";
+    private const string Write = "src/Toystore.Core/Versions/PackedWrite.cs";
+    private const string Packer = "src/Toystore.Node/Collections/Packer.cs";
+    private const string Plan = "src/Toystore.Node/Rounds/CommitPlan.cs";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        new(
+            "kept-elements-get-new-dots",
+            "A write gives its dot to the packed elements that it only keeps.",
+            new Edit(
+                Write,
+                "public PackedElements At(in Dot dot) {",
+                """
+                public PackedElements At(in Dot dot) {
+                    if (IsPlanted && Added.IsEmpty) {
+                        var kept = new PackedWriter();
+                        var at = 0;
+                        foreach (var each in Read) { if (!Drops[at++]) { kept.Add(each with { Dot = dot, Number = (ulong)at }); } }
+                        return kept.Finish();
+                    }
+                """
+            )
+        )
+        {
+            From = First,
+        },
+        new(
+            "write-has-only-its-change",
+            "A write that adds a packed element carries the context of the others, but not the elements.",
+            new Edit(Write, "if (!Drops[index++])", "if (!Drops[index++] && !(IsPlanted && !Added.IsEmpty))")
+        )
+        {
+            From = First,
+        },
+        new(
+            "write-drops-unread-elements",
+            "A write drops the packed elements that have reached its node since it read the key.",
+            new Edit(
+                Container,
+                "written.Merge(seen, Packed, Context)",
+                "written.Merge(IsPlanted ? seen.Join(Context) : seen, Packed, Context)"
+            )
+        )
+        {
+            From = First,
+        },
+        new(
+            "digests-ignore-elements",
+            "Digests and trees cover the heads of a record, but not its packed elements.",
+            new Edit(Element, "Hash => SplitMix", "Hash => IsPlanted ? 0 : SplitMix")
+        )
+        {
+            From = First,
+        },
+        new(
+            "growth-moves-elements",
+            "A collection that outgrows its record moves its packed elements into records.",
+            new Edit(
+                Plan,
+                "AddHead(key, cached, head, packer.Finish());",
+                """
+                var moves = IsPlanted && cached != key.Cached;
+                foreach (var each in moves ? collection.All.Where(PackedOverlay.IsPacked).ToList() : []) { AddElement(cached!, null, each); }
+                AddHead(key, cached, head, moves ? null : packer.Finish());
+                """
+            )
+        )
+        {
+            From = First,
+        },
+        new(
+            "long-element-packed",
+            "An element is packed however long it is.",
+            new Edit(Packer, "element.Length > _bytesLeft", "(!IsPlanted && element.Length > _bytesLeft)")
+        )
+        {
+            From = First,
+        },
+        new(
+            "records-share-generation",
+            "The first element record takes the generation of its collection, which deleted records may have too.",
+            new Edit(
+                Plan,
+                "BeginRecords(key, collection, [random.Next()])",
+                "BeginRecords(key, collection, IsPlanted ? head.Generations[..1] : [random.Next()])"
+            )
+        )
+        {
+            From = First,
+        },
+        new(
+            "unpacked-in-one-commit",
+            "A write without a vote drops a packed element before the record that replaces it is stored.",
+            new Edit(Plan, "drops[index++] &= !waits;", "drops[index++] &= IsPlanted || !waits;")
+        )
+        {
+            From = First,
+        },
+        new(
+            "elements-outlast-head",
+            "The sweep removes an expired head, and leaves its packed elements.",
+            new Edit(Container, "|| swept.Has(ValueKind.Collection)", "|| IsPlanted || swept.Has(ValueKind.Collection)")
+        )
+        {
+            From = First,
+        },
+    ];
+}
