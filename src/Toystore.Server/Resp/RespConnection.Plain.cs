@@ -99,6 +99,12 @@ internal sealed partial class RespConnection
             return hasEnded;
         }
 
+        // TTL and TYPE mostly meet strings, which they read side by side with other plain requests.
+        if (_joiningAs == RunKind.PackedRead && !command.IsQueued && !_runs.MustWait(command.InRun(request, RunKind.Direct)))
+        {
+            return hasEnded;
+        }
+
         var inRun = command.InRun(request, _joiningAs);
         var waits = _runs.MustWait(inRun) && (_joiningAs == RunKind.PackedRead || !ShouldFollowJobs(inRun, request));
         return waits ? await RestAsync(isAlone: false) : hasEnded;

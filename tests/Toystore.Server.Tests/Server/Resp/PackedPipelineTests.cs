@@ -12,6 +12,7 @@ public sealed class PackedPipelineTests : IAsyncDisposable
 {
     private readonly FaultyStore _store = new(new MemoryStore());
     private readonly List<ToystoreNode> _nodes = [];
+    private RespServer _server = null!;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -51,6 +52,20 @@ public sealed class PackedPipelineTests : IAsyncDisposable
         Assert.Equal(PackedReadChoice.SkippedAfterMix, ReadsAsJobs);
     }
 
+    [Fact]
+    public async Task Reads_of_expiries_that_the_batch_does_not_take_run_side_by_side()
+    {
+        await using var client = await StartAloneAsync();
+        await using var monitor = _server.Connect();
+        Assert.Equal("+OK", await monitor.AskAsync("MONITOR"));
+        _store.HoldReads();
+        await client.SendAsync("TTL started\r\nTTL second\r\n");
+        await monitor.ReplyAsync();
+        Assert.Contains("second", await monitor.ReplyAsync(), StringComparison.Ordinal);
+        _store.ReleaseReads();
+        Assert.Equal([":-1", ":-2"], [await client.ReplyAsync(), await client.ReplyAsync()]);
+    }
+
     [Theory]
     [InlineData(10)]
     [InlineData(300_000)]
@@ -81,7 +96,8 @@ public sealed class PackedPipelineTests : IAsyncDisposable
     private async Task<RespClient> StartAloneAsync()
     {
         _nodes.Add(await MemoryNodes.StartAloneAsync(_store, "started", static options => options.InitialOrder = CommandOrder.All));
-        var client = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System, mode: RedisMode.Standalone).Connect();
+        _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System, mode: RedisMode.Standalone);
+        var client = _server.Connect();
         Assert.Equal(":1", await client.AskAsync("HSET h a 1"));
         return client;
     }
