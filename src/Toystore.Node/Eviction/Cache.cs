@@ -68,7 +68,8 @@ internal sealed class Cache(CacheMark mark, CacheIndex index, WriteGate gate)
         }
 
         var freed = Math.Max(0, bytesBefore - Bytes);
-        StuckSince = Excess <= 0 || freed > 0 || Evicted > evictedBefore ? null : StuckSince ?? timestamp;
+        var hasProgressed = Evicted > evictedBefore || freed > Mark.BytesMax / 100; // a few expiries are no progress
+        StuckSince = Excess <= 0 || hasProgressed ? null : StuckSince ?? timestamp;
 
         // A cache that is far too large, as after it was marked, still takes half as much as it loses.
         var allowance = AllowanceOf(Mark, shares.Count);

@@ -11,9 +11,10 @@ namespace Toystore.Node.Eviction;
 /// </summary>
 internal sealed class CacheScanner(CoordinationParts parts)
 {
-    /// <summary>The most records of one read.</summary>
-    public const int PageRecords = 4096;
+    /// <summary>The number of keys that a page counts for even if it has fewer. This bounds the work for a sparse cache.</summary>
+    public const int PageKeysMin = PageRecords / 6;
 
+    private const int PageRecords = 4096;
     private const int PageBytes = 16 << 20;
 
     private static readonly TimeSpan BetweenFullScans = TimeSpan.FromHours(6); // a write that failed may be on the disk after all
@@ -25,7 +26,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
     private Deadline _nextFullScan;
     private int _slot;
     private Key? _after;
-    private long _owed; // the records to read for partial pools
+    private long _owed; // the keys to find for partial pools
 
     /// <summary>True while a full scan is under way.</summary>
     public bool IsInFullScan { get; private set; }
@@ -37,8 +38,8 @@ internal sealed class CacheScanner(CoordinationParts parts)
         _scanned = [];
     }
 
-    /// <summary>Asks for so many further records.</summary>
-    public void Refill(int records) => _owed += records;
+    /// <summary>Asks for so many further keys of caches.</summary>
+    public void Refill(int keys) => _owed += keys;
 
     /// <summary>Reads the records that are due: the heads that samples lack, and some pages.</summary>
     public async Task AdvanceAsync(CacheSet set, CancellationToken cancellationToken)
@@ -54,7 +55,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
         }
 
         _scanned = set.All;
-        _owed = IsInFullScan ? Math.Max(_owed, 2 * PageRecords) : _owed;
+        _owed = IsInFullScan ? Math.Max(_owed, 2 * PageKeysMin) : _owed;
         do
         {
             await ReadAsync(set, readsPage: _owed > 0, cancellationToken);
@@ -69,7 +70,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
         var cluster = parts.Cluster.Now;
         var now = UnixTime.From(parts.Time.GetUtcNow());
         var heads = set.All.SelectMany(static cache => cache.Index.BeginRead()).ToList();
-        _owed -= readsPage ? PageRecords : 0;
+        var found = 0;
         try
         {
             if (heads.Count > 0)
@@ -90,6 +91,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
             _nextFullScan = Deadline.After(AfterFailure, parts.Time);
         }
 
+        _owed -= readsPage ? Math.Max(found, PageKeysMin) : 0;
         var endsScan = _slot == Slot.Count;
         foreach (var cache in set.All)
         {
@@ -119,6 +121,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
             )
             {
                 cache.Index.NoteFound(key, record, now);
+                found += ElementKeys.Has(name) ? 0 : 1;
             }
         }
 

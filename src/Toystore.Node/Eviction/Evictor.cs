@@ -13,7 +13,7 @@ namespace Toystore.Node.Eviction;
 internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, CacheSurvey survey, ICommandRunner commands, ILogger logger)
     : IBackgroundJob
 {
-    private const int ScannedPerEviction = 24; // records, if the pool is partial
+    private const int ScannedPerEviction = 10; // keys, if the pool is partial; about one in N is assigned to this node
 
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(2);
@@ -232,7 +232,7 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
         if (cache.Index.IsPartial)
         {
             var isPoolLow = !shares.Exists(static share => share is { HasMore: true, Oldest: [] or [{ Own: not null }, ..] });
-            _scanner.Refill((evictions.Count * ScannedPerEviction) + (isPoolLow ? CacheScanner.PageRecords : 0));
+            _scanner.Refill((evictions.Count * ScannedPerEviction) + (isPoolLow ? CacheScanner.PageKeysMin : 0));
         }
 
         return evictions;

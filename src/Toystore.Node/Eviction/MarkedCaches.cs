@@ -82,19 +82,20 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory)
 
         var used = 0UL; // a bit for each cache
         var keyBytes = 0;
+        var isPlainWrite = command.IsPlain(request); // it leaves its time in the record
         foreach (var word in command.KeysOf(request))
         {
             var name = request.Word(word);
             var index = set.Marks.IndexOf(request.Database, name);
             keyBytes = Math.Max(keyBytes, name.Length);
             used |= index < 0 ? 0 : 1UL << index;
-            if (index >= 0 && !command.MayGrow) // a write leaves its time in the record
+            if (index >= 0 && !isPlainWrite)
             {
                 set.Reads.NoteOwn(KeyId.Of(request.Database, name), Time);
             }
         }
 
-        if (!command.MayGrow && !(command.IsScript && command.IsWrite))
+        if (!(command.MayGrow || command.IsScript) || !command.Writes(request))
         {
             return null;
         }
@@ -131,9 +132,10 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory)
         command.Name is "exists" or "type" or "ttl" or "pttl" or "expiretime" or "pexpiretime" or "object" or "memory";
 
     // Estimates the bytes that a request adds, as if each argument became a record.
-    private static long BytesOf(StoreCommand command, Words request, int keyBytes)
+    private long BytesOf(StoreCommand command, Words request, int keyBytes)
     {
-        var bytes = (command.PadsTo?.Invoke(request) ?? 0) + (Math.Max(1L, request.Count - 2) * (RecordBytes + keyBytes));
+        var padded = Math.Clamp(command.PadsTo?.Invoke(request) ?? 0, 0, parts.Limits.ValueBytesMax);
+        var bytes = padded + (Math.Max(1L, request.Count - 2) * (RecordBytes + keyBytes));
         for (var word = 2; word < request.Count; word++)
         {
             bytes += request.Word(word).Length;

@@ -7,26 +7,47 @@ internal sealed partial class RespConnection
 {
     private List<WriteGate.Ticket>? _cacheWrites; // of the requests that have begun since the reader last waited
 
-    // Returns the request's ticket if it may add to a cache.
-    private WriteGate.Ticket? NoteCacheUse(RespRequest request) =>
-        batches?.Caches is { Now: not null } caches
-        && request.Problem is null
-        && commands.Find(request.Word(0)) is { Store: { } store } command
-        && command.Takes(request.Count)
-        && session.Caller.Allows(command, request)
-            ? caches.Begin(store, request)
-            : null;
-
-    private async ValueTask BeginCacheWriteAsync(WriteGate.Ticket ticket)
+    // Returns false if the client has left while its write waited. It may have sent something newer through another connection.
+    private async ValueTask<bool> PassCachesAsync(MarkedCaches caches, RespRequest request)
     {
-        if (ticket.MustWait)
+        if (
+            request.Problem is not null
+            || commands.Find(request.Word(0)) is not { Store: { } store } command
+            || !command.Takes(request.Count)
+            || !session.Caller.Allows(command, request)
+        )
+        {
+            return true;
+        }
+
+        var ticket = caches.Begin(store, request);
+        var waits = ticket is { MustWait: true };
+        if (waits || store.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
         {
             await EndPlainAsync();
             await EndCacheWritesAsync();
-            await ticket.WaitAsync();
+        }
+
+        if (ticket is null)
+        {
+            return true;
         }
 
         (_cacheWrites ??= []).Add(ticket);
+        if (!waits)
+        {
+            return true;
+        }
+
+        if (_hasAnswered)
+        {
+            await SendAsync();
+        }
+
+        var turn = ticket.WaitAsync();
+        await ReadAheadUntilAsync(turn);
+        await turn;
+        return !session.HasLeft;
     }
 
     // Has the tickets returned once all requests so far have ended.

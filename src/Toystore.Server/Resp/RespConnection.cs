@@ -161,9 +161,11 @@ internal sealed partial class RespConnection(
 
                     _depth++;
                     request.Database = session.Transaction?.Database ?? session.Database;
-                    if (NoteCacheUse(request) is { } ticket)
+                    if (batches?.Caches is { Now: not null } caches && !await PassCachesAsync(caches, request))
                     {
-                        await BeginCacheWriteAsync(ticket);
+                        session.IsEnding = true;
+                        request.Dispose();
+                        break;
                     }
 
                     ChoosePlain(request);

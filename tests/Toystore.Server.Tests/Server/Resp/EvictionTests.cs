@@ -32,6 +32,8 @@ public sealed class EvictionTests : SingleNodeTests
         {
             Assert.Equal(reply % 4 == 0 ? $":{reply / 4}" : "+OK", await client.ReplyAsync());
         }
+
+        Assert.NotEqual(0, Node.Caches!.Now!.All[0].Gate.Waits);
     }
 
     [Fact]

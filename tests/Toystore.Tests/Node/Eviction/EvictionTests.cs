@@ -49,14 +49,15 @@ public sealed class EvictionTests
         });
 
     [Theory]
-    [InlineData(Passage.Refuse)]
-    [InlineData(Passage.LoseRequest)]
-    public void Values_are_freed_while_a_node_is_down(Passage passage) => Run(Three, async cluster =>
+    [InlineData(Passage.Refuse, "hset c:# f $", "hget c:# f")]
+    [InlineData(Passage.Refuse, "rpush c:# $ $ $", "lindex c:# 2")]
+    [InlineData(Passage.LoseRequest, "set c:# $", "get c:#")]
+    public void Values_are_freed_while_a_node_is_down(Passage passage, string write, string read) => Run(Three, async cluster =>
         {
             await WriteAsync(cluster, "set c:old# $", Fill);
             cluster.Crash(1);
             cluster.Isolate(1, passage);
-            await OverfillAsync(cluster);
+            await OverfillAsync(cluster, write, read);
         });
 
     [Fact]
