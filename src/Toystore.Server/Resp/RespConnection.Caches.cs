@@ -44,9 +44,7 @@ internal sealed partial class RespConnection
             await SendAsync();
         }
 
-        var turn = ticket.WaitAsync();
-        await ReadAheadUntilAsync(turn);
-        await turn;
+        await ReadAheadUntilAsync(ticket.WaitAsync());
         return !session.HasLeft;
     }
 
