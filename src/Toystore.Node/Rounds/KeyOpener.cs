@@ -103,8 +103,11 @@ internal sealed class KeyOpener(
 
         certainty = isAlive && collection.Count > 0 ? certainty : ifAbsent;
         var isWhole = cached is null || cached.WholeUnder is not null;
+
+        // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
+        var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
         var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
-        return new StoredKey(key, content, record, isAlive && !isWhole && certainty > Certainty.Sloppy ? Certainty.Alone : certainty)
+        return new StoredKey(key, content, record, isAlive && hasFailedToLoad ? Certainty.Alone : certainty)
         {
             Head = head,
             Cached = cached,
@@ -215,7 +218,7 @@ internal sealed class KeyOpener(
                     var again = await HoldAgainAsync(cluster, key, hold, reading, deadline);
                     return new Reading(
                         again.Container ?? record,
-                        again.Container is null ? Certainty.Sloppy : Certainty.Strict,
+                        again.Container is null ? Certainty.ForReads : Certainty.Strict,
                         again.Transient
                     );
                 }
@@ -223,7 +226,7 @@ internal sealed class KeyOpener(
                 return new Reading(
                     record,
                     !isStrict ? Certainty.Sloppy
-                        : reading.IsBehindOwn ? Certainty.BehindOwn
+                        : reading.IsBehindOwn ? Certainty.ForReads
                         : Certainty.Strict,
                     transient
                 );
@@ -371,9 +374,9 @@ internal enum Certainty
     Sloppy,
 
     /// <summary>
-    /// As a strict quorum of other owners has it, which has no room for what this node holds: not enough for an atomic operation.
+    /// As a strict quorum has it that could not hold the key, or has no room for what this node has: not enough for an atomic operation.
     /// </summary>
-    BehindOwn,
+    ForReads,
 
     /// <summary>With every write that a strict quorum has taken: enough for an atomic operation.</summary>
     Strict,

@@ -11,6 +11,46 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Collections whose records some disks refuse or delay, so that memory and disks differ.</summary>
 public sealed class FailingDiskTests
 {
+    private static readonly ClusterShape Uncached = new()
+    {
+        Level = ClusterLevel.Newest,
+        Seams = static seams => seams with { CollectionCacheBytes = 0 },
+    };
+
+    [Fact]
+    public void A_read_in_a_round_that_cannot_hold_its_key_has_the_elements_that_the_leaders_disk_lacks() =>
+        Unpacked.Run(Uncached, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "sadd {t} a b");
+            await cluster.AskAsync(owners[0], "sadd {t}other a");
+            await cluster.PassAsync(3000);
+            await cluster.Nodes[owners[0]].Store.Kept.WriteAsync(new StoreBatch().Delete(Added), Durability.Fsync, CancellationToken.None);
+            foreach (var owner in owners[1..])
+            {
+                cluster.Link(owners[0], owner).Rule = static request =>
+                    request is PeerRequest.HoldKey or PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
+            }
+
+            string[] requests = ["sadd {t}other b", "sadd {t} a", "smembers {t}"]; // the last two wait for the first, and share a round
+            var replies = await Task.WhenAll(requests.Select(request => cluster.AskAsync(owners[0], request)));
+            Assert.Equal("[a b]", replies[2]);
+        });
+
+    [Fact]
+    public void An_owner_that_is_alone_and_cannot_list_its_elements_does_not_answer_that_there_are_none() =>
+        Unpacked.Run(Uncached with { R = 1, W = 1 }, async cluster =>
+        {
+            var last = cluster.OwnersOf("{t}")[2];
+            await cluster.AskAsync(last, "sadd {t} a b");
+            await cluster.PassAsync(3000);
+            cluster.Part(last);
+            cluster.Nodes[last].Store.IsInOrder = false;
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(last, "smembers {t}"));
+            cluster.Nodes[last].Store.IsInOrder = true;
+            Assert.Equal("[a b]", await cluster.AskAsync(last, "smembers {t}"));
+        });
+
     [Fact]
     public void An_item_is_not_popped_again_when_the_leaders_disk_shows_the_pop_late() =>
         Unpacked.Run(
