@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Numerics;
 
 namespace Toystore.Commands;
 
@@ -7,6 +8,10 @@ namespace Toystore.Commands;
 /// grows in small steps, and shrinks. Elements are enumerated in the order in which they were added, except that a new one fills the
 /// latest gap. So the order does not depend on the seed of the hash.
 /// </summary>
+/// <remarks>
+/// Hashing millions of names again would hold up a round. So growing only copies the arrays, and each later addition splits one bucket
+/// until all are in use (linear hashing).
+/// </remarks>
 internal sealed class ElementTable : IElementIndex
 {
     private const int BytesOfObjects = 96;
@@ -18,6 +23,7 @@ internal sealed class ElementTable : IElementIndex
     // A link is a place plus one, or 0 at the end of a chain. First comes the next link of each place, then the first link of each bucket.
     private int[] _links = [];
     private int _placesUsed;
+    private int _bucketsUsed = 1;
     private int _firstGap; // the chain of the used places that are empty again
 
     /// <inheritdoc/>
@@ -25,6 +31,8 @@ internal sealed class ElementTable : IElementIndex
 
     /// <inheritdoc/>
     public long Memory => BytesOfObjects + ((long)_places.Length * sizeof(long)) + ((long)_links.Length * sizeof(int));
+
+    private int HashMask => (int)BitOperations.RoundUpToPowerOf2((uint)_bucketsUsed) - 1;
 
     /// <inheritdoc/>
     public Element? Find(ReadOnlySpan<byte> name)
@@ -47,7 +55,7 @@ internal sealed class ElementTable : IElementIndex
         }
         else if (_places.Length > DoublesUpTo && Count < _places.Length / 3)
         {
-            Resize();
+            Shrink();
         }
     }
 
@@ -69,16 +77,40 @@ internal sealed class ElementTable : IElementIndex
     {
         if (Count == _places.Length)
         {
-            Resize();
+            Grow(Count);
+        }
+
+        if (_places.Length + _bucketsUsed < _links.Length)
+        {
+            SplitBucket();
         }
 
         var place = _firstGap == 0 ? _placesUsed++ : _firstGap - 1;
         _firstGap = _links[place]; // 0 for a place that was never used
-        ref var bucket = ref BucketOf(element.NameSpan);
         _places[place] = element;
+        AddToBucket(place);
+        Count++;
+    }
+
+    private void AddToBucket(int place)
+    {
+        ref var bucket = ref BucketOf(_places[place]!.NameSpan);
         _links[place] = bucket;
         bucket = place + 1;
-        Count++;
+    }
+
+    private void SplitBucket()
+    {
+        var added = _bucketsUsed++;
+        ref var split = ref _links[_places.Length + (added & (HashMask >> 1))];
+        var link = split;
+        split = 0;
+        while (link != 0)
+        {
+            var place = link - 1;
+            link = _links[place];
+            AddToBucket(place);
+        }
     }
 
     private void Remove(Element element)
@@ -92,19 +124,28 @@ internal sealed class ElementTable : IElementIndex
         Count--;
     }
 
-    private void Resize()
+    // Makes room for somewhat more than so many elements.
+    private void Grow(int count)
     {
-        var capacity = Math.Max(CapacityMin, Count < DoublesUpTo ? 2 * Count : Count + (Count / 4));
-        var resized = new ElementTable { _places = new Element?[capacity], _links = new int[capacity + (capacity / 2)] };
-        foreach (var element in _places)
+        var capacity = Math.Max(CapacityMin, count < DoublesUpTo ? 2 * count : count + (count / 4));
+        var links = new int[capacity + (capacity / 2)];
+        _links.AsSpan(0, _places.Length).CopyTo(links);
+        _links.AsSpan(_places.Length).CopyTo(links.AsSpan(capacity));
+        Array.Resize(ref _places, capacity);
+        _links = links;
+    }
+
+    private void Shrink()
+    {
+        var smaller = new ElementTable();
+        smaller.Grow(Count);
+        smaller._bucketsUsed = smaller._links.Length - smaller._places.Length;
+        foreach (var element in this)
         {
-            if (element is not null)
-            {
-                resized.Add(element);
-            }
+            smaller.Add(element);
         }
 
-        (_places, _links) = (resized._places, resized._links);
+        (_places, _links, _bucketsUsed) = (smaller._places, smaller._links, smaller._bucketsUsed);
         (_placesUsed, _firstGap) = (Count, 0);
     }
 
@@ -120,6 +161,9 @@ internal sealed class ElementTable : IElementIndex
         return ref link;
     }
 
-    private ref int BucketOf(scoped ReadOnlySpan<byte> name) =>
-        ref _links[_places.Length + (int)((uint)NameHash.Of(name) % (uint)(_links.Length - _places.Length))];
+    private ref int BucketOf(scoped ReadOnlySpan<byte> name)
+    {
+        var bucket = NameHash.Of(name) & HashMask;
+        return ref _links[_places.Length + (bucket < _bucketsUsed ? bucket : bucket & (HashMask >> 1))];
+    }
 }
