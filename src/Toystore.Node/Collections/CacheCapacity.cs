@@ -8,7 +8,8 @@ namespace Toystore.Node.Collections;
 /// that waited for the collector would shrink too late. So there are three marks, as parts of the heap limit:
 /// <code>
 /// 55%   The cache grows until it and the other live objects take this much.
-/// 70%   With garbage, this much is used. A garbage collection is started, to find out how much of it is live.
+/// 70%   With garbage, this much is used. A garbage collection is started, to find out how much of it is live. That is not
+///       needed while the runtime's cheap collections of young objects bring the heap back to 60%.
 /// 80%   There is no time to wait for the result. The cache gives back a byte for each further byte that is used.
 /// </code>
 /// </remarks>
@@ -18,6 +19,7 @@ namespace Toystore.Node.Collections;
 internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
 {
     private const int LivePercent = 55;
+    private const int KeptPercent = 60;
     private const int CollectPercent = 70;
     private const int UrgentPercent = 80;
     private static readonly TimeSpan BetweenGcs = TimeSpan.FromSeconds(1);
@@ -30,7 +32,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
     /// <summary>Returns the capacity, given the bytes in the cache, and those that it has evicted since the start.</summary>
     public long Measure(long cached, long evicted)
     {
-        var (limit, used, live, lastFullGc) = heap.Read();
+        var (limit, used, kept, live, lastFullGc) = heap.Read();
         if (lastFullGc != _lastFullGc)
         {
             _lastFullGc = lastFullGc;
@@ -44,7 +46,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
         {
             _evictedBefore = evicted;
         }
-        else if (Math.Min(cached, capacity) > share && _nextGc?.HasPassed(time) != false)
+        else if (kept > limit * KeptPercent / 100 && Math.Min(cached, capacity) > share && _nextGc?.HasPassed(time) != false)
         {
             _nextGc = Deadline.After(BetweenGcs, time);
             heap.Collect();

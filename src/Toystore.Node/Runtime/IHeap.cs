@@ -1,3 +1,6 @@
+using System.Buffers.Text;
+using Toystore.Storage;
+
 namespace Toystore.Node.Runtime;
 
 /// <summary>The managed heap, as a cache sees it that borrows free memory.</summary>
@@ -13,9 +16,10 @@ internal interface IHeap
 /// <summary>The state of the heap, in bytes.</summary>
 /// <param name="Limit">The size that the heap can reach.</param>
 /// <param name="Used">The size of all objects, garbage included.</param>
+/// <param name="Kept">The size of all objects after the last garbage collection of any kind: without young garbage.</param>
 /// <param name="Live">The size of the objects that survived the last full garbage collection.</param>
 /// <param name="LastFullGc">A number that changes when a full garbage collection ends.</param>
-internal readonly record struct HeapReading(long Limit, long Used, long Live, long LastFullGc);
+internal readonly record struct HeapReading(long Limit, long Used, long Kept, long Live, long LastFullGc);
 
 /// <summary>The heap of this process.</summary>
 internal sealed class ProcessHeap : IHeap
@@ -28,11 +32,42 @@ internal sealed class ProcessHeap : IHeap
 
         // Other processes may have taken the memory that the heap is allowed to use.
         var latest = GC.GetGCMemoryInfo();
-        var freeInMachine = latest.HighMemoryLoadThresholdBytes - latest.MemoryLoadBytes;
+        var freeInMachine = FreeOnLinux() ?? (latest.HighMemoryLoadThresholdBytes - latest.MemoryLoadBytes);
         var limit = Math.Min(latest.TotalAvailableMemoryBytes, latest.TotalCommittedBytes + freeInMachine);
-        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), full.PromotedBytes, full.Index);
+        var kept = latest.HeapSizeBytes - latest.FragmentedBytes;
+        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), kept, full.PromotedBytes, full.Index);
     }
 
     /// <inheritdoc/>
     public void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    // Returns the machine's available memory beyond a tenth of all; null if it is not known. In a container, the runtime's own figure
+    // counts the cached pages of the store's files as taken. The heap limit is what keeps a node within its container.
+    private static long? FreeOnLinux()
+    {
+        if (!Platform.UsesLinux)
+        {
+            return null;
+        }
+
+        try
+        {
+            Span<byte> lines = stackalloc byte[256];
+            using var file = File.OpenHandle("/proc/meminfo");
+            lines = lines[..RandomAccess.Read(file, lines, fileOffset: 0)];
+            return BytesOf(lines, "MemAvailable:"u8) - (BytesOf(lines, "MemTotal:"u8) / 10);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private static long? BytesOf(ReadOnlySpan<byte> lines, ReadOnlySpan<byte> label)
+    {
+        var at = lines.IndexOf(label);
+        return at >= 0 && Utf8Parser.TryParse(lines[(at + label.Length)..].TrimStart((byte)' '), out long kibibytes, out _)
+            ? kibibytes << 10
+            : null;
+    }
 }

@@ -76,10 +76,18 @@ public sealed class FullCacheTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Garbage_starts_one_garbage_collection_and_evicts_nothing()
+    public void Young_garbage_is_left_to_the_runtime()
     {
         Borrow();
-        Pass(_heap.Reading with { Used = 78 * Unit });
+        Pass(_heap.Reading with { Used = 78 * Unit, Kept = 56 * Unit });
+        Assert.Equal((50, 0), (Cached, _heap.Collections));
+    }
+
+    [Fact]
+    public void Old_garbage_starts_one_garbage_collection_and_evicts_nothing()
+    {
+        Borrow();
+        Pass(_heap.Reading with { Used = 78 * Unit, Kept = 65 * Unit });
         Assert.Equal((50, 1), (Cached, _heap.Collections));
         CollectGarbage(otherUnits: 5);
         Assert.Equal((50, 1), (Cached, _heap.Collections));
@@ -101,7 +109,7 @@ public sealed class FullCacheTests : IAsyncDisposable
     public void A_nearly_full_heap_gets_its_excess_back_once_without_waiting_for_the_garbage_collector()
     {
         Borrow();
-        Pass(_heap.Reading with { Used = 90 * Unit });
+        Pass(_heap.Reading with { Used = 90 * Unit, Kept = 90 * Unit });
         _time.Advance(TimeSpan.FromSeconds(5));
         Assert.InRange(Cached, 39, 40);
     }
@@ -132,7 +140,7 @@ public sealed class FullCacheTests : IAsyncDisposable
     // Fills the cache while other objects take five units.
     private void Borrow()
     {
-        _heap.Reading = new HeapReading(100 * Unit, Used: 5 * Unit, Live: 5 * Unit, LastFullGc: 1);
+        _heap.Reading = new HeapReading(100 * Unit, Used: 5 * Unit, Kept: 5 * Unit, Live: 5 * Unit, LastFullGc: 1);
         Assert.Equal(50 * Unit, _cache.FitToHeap());
         LoadsOfPass("a", 50);
     }
@@ -140,7 +148,7 @@ public sealed class FullCacheTests : IAsyncDisposable
     private void CollectGarbage(int otherUnits)
     {
         var live = _cache.Bytes + (otherUnits * Unit);
-        Pass(new HeapReading(100 * Unit, live, live, _heap.Reading.LastFullGc + 1));
+        Pass(new HeapReading(100 * Unit, live, live, live, _heap.Reading.LastFullGc + 1));
     }
 
     private void Pass(HeapReading reading)
