@@ -23,6 +23,7 @@ public sealed class RocksDbStore : IStore
     private static readonly TimeSpan Hanging = TimeSpan.FromSeconds(5);
 
     private readonly Tuning _tuning;
+    private readonly NativeHeap _heap;
     private readonly Shard[] _shards;
     private readonly ShardWriter[] _writers;
     private readonly WriteQueue _queue;
@@ -57,6 +58,7 @@ public sealed class RocksDbStore : IStore
         [
             .. shards.Select((shard, index) => new ShardWriter(shard, new ShardShare(index, shards.Length), Trees, _room, _reserve, time)),
         ];
+        _heap = new NativeHeap(time);
     }
 
     /// <inheritdoc/>
@@ -95,7 +97,7 @@ public sealed class RocksDbStore : IStore
             }
 
             var free = _room.Free;
-            var used = 0L;
+            var (used, blocks, records) = (0L, 0L, 0L);
             var work = default(StoreWork);
             var (outcome, problem) =
                 free < _reserve
@@ -106,8 +108,10 @@ public sealed class RocksDbStore : IStore
                     : (StoreWrite.Done, (string?)null);
             for (var i = 0; i < _shards.Length; i++)
             {
-                var (bytes, isBehind) = _shards[i].Measure();
+                var (bytes, sharedBlocks, isBehind) = _shards[i].Measure();
                 used += bytes;
+                blocks = Math.Max(blocks, sharedBlocks);
+                records += _shards[i].Records.Bytes;
                 problem ??= isBehind
                     ? "The disk cannot keep up: writes are throttled until compaction catches up. If this persists, add a node or use a faster disk."
                     : null;
@@ -119,7 +123,12 @@ public sealed class RocksDbStore : IStore
                 }
             }
 
-            return _last = new StoreState(outcome, free, used, problem) { Work = work };
+            return _last = new StoreState(outcome, free, used, problem)
+            {
+                Work = work,
+                BlockCacheBytes = blocks,
+                RecordCacheBytes = records,
+            };
         }
     }
 
@@ -381,6 +390,7 @@ public sealed class RocksDbStore : IStore
             await Task.WhenAll(_reads.EndAsync(), _scans.EndAsync());
             await Task.WhenAll(_writers.Select(writer => writer.EndAsync()));
             _tuning.Dispose();
+            _heap.Dispose();
             _disposed.SetResult();
         }
 

@@ -110,6 +110,12 @@ public sealed record StoreState(StoreWrite Writable, long BytesFree, long BytesU
 {
     /// <summary>The store's work since it was opened; zeros if it does not count that.</summary>
     public StoreWork Work { get; init; }
+
+    /// <summary>The memory that the block cache uses now, with the write buffers, in bytes; 0 if the store has no such cache.</summary>
+    public long BlockCacheBytes { get; init; }
+
+    /// <summary>The memory that the record cache uses now, in bytes; 0 if the store has no such cache.</summary>
+    public long RecordCacheBytes { get; init; }
 }
 
 /// <summary>Counts of the writes of a store since it was opened.</summary>

@@ -18,6 +18,18 @@ internal static class StoreMetrics
             "Size of the store on disk, plus records that are not on disk yet."
         );
         meter.CreateObservableUpDownCounter(
+            "toystore.store.cache.blocks",
+            () => store.State.BlockCacheBytes,
+            "By",
+            "Memory in use by the store's block cache and write buffers."
+        );
+        meter.CreateObservableUpDownCounter(
+            "toystore.store.cache.records",
+            () => store.State.RecordCacheBytes,
+            "By",
+            "Memory in use by the store's record cache."
+        );
+        meter.CreateObservableUpDownCounter(
             "toystore.store.free",
             () =>
                 store.State.BytesFree is var free && free < long.MaxValue

@@ -66,6 +66,9 @@ internal static unsafe partial class Native
     public static partial void rocksdb_options_set_memtable_op_scan_flush_trigger(nint options, uint value);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_uncache_aggressiveness(nint options, uint value);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_options_set_wal_recovery_mode(nint options, int value);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

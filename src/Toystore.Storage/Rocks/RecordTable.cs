@@ -15,8 +15,8 @@ namespace Toystore.Storage.Rocks;
 /// <para>
 /// Records lie in native memory, and the index has no references, so the garbage collector has nothing to follow. The oldest record is
 /// evicted first; one that was used since its last turn gets another, and so does any while removed entries take up much room. Each new
-/// key of a slot that is not whole leaves one: the entry that said that it has no record. Deletes free removed entries
-/// sooner, so that expired records do not fill the table.
+/// key of a slot that is not whole leaves one: the entry that said that it has no record. Deletes, and records that outgrow their entries,
+/// free removed entries sooner, so that dead records do not fill the table.
 /// </para>
 /// <para>
 /// A slot is <em>whole</em> from the moment at which the database has none of its records until one of them is evicted or does not fit.
@@ -32,7 +32,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private const int PrefetchedAtOnce = 32;
     private const int PrefetchedSlots = 8;
     private const int RemovedPart = 32; // of the memory, from which on removed entries are freed before others are evicted
-    private const int TurnsForDelete = 8; // entries that are looked at for each delete, while a quarter of the memory is removed
+    private const int TurnsForRemoval = 8; // entries that are looked at for each removal, while a quarter of the memory is removed
     private const int TurnsMax = 64; // records that one eviction passes over
 
     // Guards all fields below, and the entries.
@@ -180,6 +180,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 else
                 {
                     Remove(_index.Find(name));
+                    FreeRemoved();
                     _slots[name.Slot].IsWhole = false;
                 }
             }
@@ -339,6 +340,11 @@ internal sealed unsafe class RecordTable(long bytesMax)
         if (entry is null || !Fits(entry, record.Length) || (isSaved && entry->IsUnsaved))
         {
             Remove(entry);
+            if (entry is not null && entry->Length > 0)
+            {
+                FreeRemoved();
+            }
+
             if (!TryMakeRoom(RecordEntry.CostOf(1, name.Key.Length + record.Length), isNeeded: !isSaved))
             {
                 _slots[name.Slot].IsWhole &= record.IsEmpty;
@@ -419,7 +425,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
     private void FreeRemoved()
     {
-        for (var turns = 0; turns < TurnsForDelete && _removedBytes > _bytes / 4; turns++)
+        for (var turns = 0; turns < TurnsForRemoval && _removedBytes > _bytes / 4; turns++)
         {
             var entry = TakeOldest();
             if (entry->IsRemoved && !entry->IsUnsaved)

@@ -152,10 +152,10 @@ internal sealed unsafe partial class Shard : IDisposable
     }
 
     /// <summary>
-    /// Returns an estimate of the bytes that the shard takes up on disk and in unwritten records, and whether it slows down writes until it
-    /// has merged files. Returns zeros if that cannot be told now.
+    /// Returns an estimate of the bytes that the shard takes up on disk and in unwritten records, the bytes in the block cache that all
+    /// shards share, and whether it slows down writes until it has merged files. Returns zeros if that cannot be told now.
     /// </summary>
-    public (long BytesUsed, bool IsBehind) Measure()
+    public (long BytesUsed, long BlockCacheBytes, bool IsBehind) Measure()
     {
         if (!_gate.TryEnter())
         {
@@ -168,6 +168,7 @@ internal sealed unsafe partial class Shard : IDisposable
                 ? default
                 : (
                     Property("rocksdb.live-sst-files-size") + Property("rocksdb.cur-size-all-mem-tables") + Records.UnsavedBytes,
+                    Property("rocksdb.block-cache-usage"),
                     Property("rocksdb.actual-delayed-write-rate") + Property("rocksdb.is-write-stopped") > 0
                 );
         }

@@ -28,6 +28,10 @@ internal sealed class Tuning : IDisposable
     private const int TwoLevels = 2;
     private const int IndexBlockBytes = 4 << 10;
 
+    // rocksdb/options.h, uncache_aggressiveness. By default the blocks of a deleted file stay in the cache until it is full, so that even a
+    // store with a few keys fills all of it in the end. With this value, RocksDB evicts them together with their file.
+    private const uint UncacheAlways = 10_000;
+
     private readonly nint _cache;
     private readonly nint _buffers;
     private readonly nint _table;
@@ -69,6 +73,7 @@ internal sealed class Tuning : IDisposable
         Native.rocksdb_options_set_level_compaction_dynamic_level_bytes(Database, 1);
         Native.rocksdb_options_add_compact_on_deletion_collector_factory(Database, DeletionWindow, DeletionWindow / 2);
         Native.rocksdb_options_set_memtable_op_scan_flush_trigger(Database, DeletionWindow);
+        Native.rocksdb_options_set_uncache_aggressiveness(Database, UncacheAlways);
         Native.rocksdb_options_set_max_open_files(Database, RocksDbStoreOptions.OpenFilesMax / shards);
         Native.rocksdb_options_set_max_file_opening_threads(Database, 2);
         Native.rocksdb_options_set_max_background_jobs(Database, 2);

@@ -264,6 +264,41 @@ public sealed class RocksDbStoreTests : IDisposable
     public void An_option_out_of_range_is_refused_by_name() =>
         Assert.Contains("Shards is 17", Assert.Throws<ArgumentException>(() => Open(shards: 17)).Message, StringComparison.Ordinal);
 
+    // The test uses system records, because it can have their files merged.
+    [Fact]
+    public async Task The_block_cache_does_not_keep_the_blocks_of_deleted_files()
+    {
+        const int LiveBytes = 1 << 20;
+        await using var store = Open();
+        var keys = Enumerable.Range(0, 256).Select(static i => StoreKey.System($"key {i}")).ToList();
+        for (var merges = 0; merges < 16; merges++)
+        {
+            var batch = new StoreBatch();
+            keys.ForEach(key => batch.Put(key, new byte[LiveBytes / keys.Count]));
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+            Assert.True(await store.EraseReplacedAsync(Cancel));
+            foreach (var key in keys)
+            {
+                Assert.Equal(StoreReadStatus.Found, (await store.GetAsync(key, Cancel)).Status);
+            }
+        }
+
+        // RocksDB may still be deleting the last file, and the write buffer counts too.
+        Assert.InRange(store.State.BlockCacheBytes, LiveBytes, 8 * LiveBytes);
+    }
+
+    [Fact]
+    public async Task The_state_adds_up_the_record_caches_of_all_shards()
+    {
+        await using var store = Open(shards: 3);
+        for (var i = 0; i < 100; i++)
+        {
+            await store.WriteAsync(new StoreBatch().Put(StoreKey.Data($"key {i}"), new byte[1000]), Durability.Os, Cancel);
+        }
+
+        Assert.InRange(store.State.RecordCacheBytes, 100 * 1000, 100 * 1150);
+    }
+
     private static bool AtOnce(ValueTask<StoreRead> read) => read.IsCompletedSuccessfully && read.Result.Status == StoreReadStatus.Found;
 
     private string Shard => Path.Combine(_temporary["store"], "shard-00");

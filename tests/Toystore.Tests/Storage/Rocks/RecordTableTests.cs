@@ -43,6 +43,32 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
+    public void A_record_that_grows_gives_the_memory_of_its_earlier_forms_back()
+    {
+        _table.BeginEmpty();
+        for (var key = 0; key < 50; key++)
+        {
+            for (var length = 100; length <= 2000; length += 100)
+            {
+                Write($"k{key}", new string('x', length), isSaved: false);
+            }
+
+            Save();
+        }
+
+        Assert.InRange(_table.Bytes, 50 * 2000, 2 * 50 * 2000);
+        Assert.All(Enumerable.Range(0, 50), key => Assert.Equal(2000, Read($"k{key}")?.Length));
+    }
+
+    [Fact]
+    public void A_record_that_outgrows_the_table_gives_its_memory_back()
+    {
+        Write("k", "small");
+        Write("k", new string('x', RecordTable.RecordBytesMax));
+        Assert.Equal(0, _table.Bytes);
+    }
+
+    [Fact]
     public void Nothing_is_added_while_the_database_is_ahead_of_the_table()
     {
         _table.Pause(true);

@@ -1,0 +1,45 @@
+using System.Runtime.InteropServices;
+using Toystore.Storage;
+using Toystore.Storage.Rocks;
+
+namespace Toystore.Tests.Storage.Rocks;
+
+[Integration]
+public sealed partial class NativeHeapTests
+{
+    private const int BlockBytes = 256 << 10;
+
+    [Fact]
+    public async Task An_open_store_keeps_returning_freed_memory_to_the_system()
+    {
+        Machine.Require(NativeHeap.IsGlibc, "This test needs glibc.");
+        using var temporary = new TemporaryDirectory();
+        var time = new FakeTimeProvider();
+        await using var store = RocksDbStore.Open(new RocksDbStoreOptions { Directory = temporary["store"] }, time);
+        for (var trims = 0; trims < 2; trims++)
+        {
+            // Every other block stays in use, because the allocator returns the free end of an arena by itself.
+            var pairs = Enumerable.Range(0, 256).Select(static _ => (Freed: Allocate(), Kept: Allocate())).ToList();
+            pairs.ForEach(static pair => Marshal.FreeHGlobal(pair.Freed));
+            time.Advance(NativeHeap.PauseLeast);
+            var returned = pairs.Count(static pair => !IsResident(pair.Freed + (BlockBytes / 2)));
+            pairs.ForEach(static pair => Marshal.FreeHGlobal(pair.Kept));
+
+            // Other threads may have reused some of the blocks.
+            Assert.InRange(returned, pairs.Count / 16, pairs.Count);
+        }
+    }
+
+    private static nint Allocate()
+    {
+        var block = Marshal.AllocHGlobal(BlockBytes);
+        Marshal.WriteByte(block, BlockBytes / 2, 1);
+        return block;
+    }
+
+    private static bool IsResident(nint address) =>
+        mincore(address - (address % Environment.SystemPageSize), 1, out var state) == 0 && (state & 1) == 1;
+
+    [LibraryImport("libc")]
+    private static partial int mincore(nint page, nuint length, out byte state);
+}
