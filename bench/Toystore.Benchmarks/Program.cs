@@ -4,6 +4,7 @@ using Toystore.Benchmarks.Elastic;
 using Toystore.Benchmarks.Membership;
 using Toystore.Benchmarks.Pictures;
 using Toystore.Benchmarks.Programs;
+using Toystore.Benchmarks.Soak;
 
 // bench/README.md says what each of these measures and how to read it.
 switch (args)
@@ -41,6 +42,8 @@ switch (args)
         return await ExpiringCache.RemoveAsync(Console.Out, rest);
     case ["cache-churn", .. var rest]:
         return await ExpiringCache.ChurnAsync(Console.Out, rest);
+    case ["soak", .. var rest]:
+        return await MemorySoak.RunAsync(Console.Out, rest);
     case ["redis-latency", .. var rest]:
         return await RedisLatencies.RunAsync(Console.Out, rest is [var rounds] ? int.Parse(rounds, provider: null) : 5);
     case ["redis-keys", .. var rest]:
@@ -78,7 +81,7 @@ switch (args)
         return 0;
     default:
         Console.Error.WriteLine(
-            "dotnet run -c Release --project bench/Toystore.Benchmarks -- programs [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
+            "dotnet run -c Release --project bench/Toystore.Benchmarks -- programs [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | soak [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
         );
         return 2;
 }
