@@ -1,4 +1,5 @@
 using Toystore.Cli;
+using Toystore.Node;
 
 namespace Toystore.Tests.Server.Resp;
 
