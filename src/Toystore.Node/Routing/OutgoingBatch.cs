@@ -89,7 +89,7 @@ internal sealed class OutgoingBatch(Route route, int places)
         shareOfTime switch
         {
             > 1.0 / 4 => Math.Max(JobsAtLeast, Jobs.Count / 2),
-            < 1.0 / 16 => Math.Clamp(2 * Jobs.Count, JobsMax, JobsAtMost),
+            < 1.0 / 16 => Math.Clamp(2 * Jobs.Count, Math.Max(JobsAtLeast, JobsMax), JobsAtMost),
             _ => Math.Max(JobsAtLeast, JobsMax),
         };
 
