@@ -1,9 +1,11 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Collections;
 using Toystore.Simulation.Workloads;
 using Toystore.Storage;
 
@@ -68,12 +70,18 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
     }
 
     /// <summary>Returns the name of the item that a version of an element carries; for a counter its number.</summary>
-    public static string NameIn(Key record, Sibling version) =>
-        Encoding.ASCII.GetString(
-            version.Value.Length > ElementHeaderBytes ? version.Value.Span[ElementHeaderBytes..]
-            : ElementKeys.TryGetCollection(record, out var key) ? record.Span[(ElementKeys.PrefixOf(key).Length + 1)..]
-            : []
-        );
+    public static string NameIn(Key record, Sibling version)
+    {
+        var value = version.Value.Span[ElementHeaderBytes..];
+        if (!ElementKeys.TryGetCollection(record, out var key) || !new ElementRecords(key).TryGetName(record, out var name))
+        {
+            // The key has only the hash of a long name.
+            name = value.Slice(sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(value));
+            value = value[(sizeof(int) + name.Length)..];
+        }
+
+        return Encoding.ASCII.GetString(value.IsEmpty ? name : value);
+    }
 
     /// <summary>Notes that a client is about to send a command.</summary>
     public void Begin(CommandOp command)
