@@ -99,6 +99,9 @@ internal enum FaultKind
 
     /// <summary>The nodes fall into two groups that do not hear each other, but for one node, which hears both.</summary>
     Bridge,
+
+    /// <summary>Many requests to vote or to store are late, on all links. Reads and replies overtake them.</summary>
+    LateStores,
 }
 
 /// <summary>One thing that goes wrong, and for how long. Each stands for itself, so that a schedule may leave any of them out.</summary>
@@ -141,6 +144,7 @@ internal sealed record Fault(int Number, TimeSpan At, TimeSpan Lasts, FaultKind 
             IsOfLink ? $"n{Node + 1} -> n{Other + 1}"
             : Kind is FaultKind.Partition or FaultKind.KillSome ? $"side {Other:b}"
             : Kind is FaultKind.Bridge ? $"side {Other:b} but for n{Node + 1}"
+            : Kind is FaultKind.LateStores ? "everywhere"
             : $"n{Node + 1}";
         return string.Create(
             CultureInfo.InvariantCulture,

@@ -325,7 +325,7 @@ internal sealed class FaultDriver
         wire.Loss = 0.5 * Worst(FaultKind.LossyLink);
         wire.Duplication = 0.5 * Worst(FaultKind.DuplicatingLink);
         wire.Reordering = 0.5 * Worst(FaultKind.ReorderingLink);
-        wire.LateStores = here.Exists(fault => fault.Kind == FaultKind.LateRefusal) ? 0.9 : 0;
+        wire.LateStores = here.Exists(fault => fault.Kind == FaultKind.LateRefusal) ? 0.9 : Worst(FaultKind.LateStores);
         wire.StragglerMean = _world.Shape.StragglerMean;
         var clog = Worst(FaultKind.Clog);
         wire.BytesInFlightMax = clog > 0 ? 256 + (int)(4096 * clog) : 256 * 1024;
@@ -344,6 +344,7 @@ internal sealed class FaultDriver
         {
             FaultKind.CutOneWay or FaultKind.Refuse => fault.Node == from && fault.Other == to,
             FaultKind.Isolate or FaultKind.KilledAlone => fault.Node == from || fault.Node == to,
+            FaultKind.LateStores => true,
             FaultKind.LateRefusal => fault.Node == from,
             FaultKind.Partition => ((fault.Other >> from) & 1) != ((fault.Other >> to) & 1),
             FaultKind.Bridge => fault.Node != from && fault.Node != to && ((fault.Other >> from) & 1) != ((fault.Other >> to) & 1),

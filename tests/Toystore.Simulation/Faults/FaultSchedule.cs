@@ -8,7 +8,7 @@ internal enum FaultReach
 {
     Anywhere,
 
-    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node.</summary>
+    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node. A bridge cuts its other links.</summary>
     Victim,
 
     /// <summary>The victim, with at most one fault.</summary>
@@ -93,7 +93,7 @@ internal static class FaultSchedule
         return at - afterBeat + (afterBeat * busyShare);
     }
 
-    // A link fails in either direction, or in both.
+    // A link fails in either direction, or in both. A bridge leaves the victim only its neighbour.
     private static Fault[] Confine(Fault fault, int victim, int neighbour)
     {
         var there = fault with { Node = victim, Other = neighbour };
@@ -102,6 +102,7 @@ internal static class FaultSchedule
         {
             (FaultKind.CutOneWay or FaultKind.Refuse, 1) => [there, back],
             (FaultKind.CutOneWay or FaultKind.Refuse, 2) => [back],
+            (FaultKind.Bridge, _) => [back with { Other = 1 << victim }],
             _ => [there],
         };
     }

@@ -15,6 +15,8 @@ internal sealed class Episode(RequestMix mix, string name, Random random)
 
     public RequestMix Mix => mix;
 
+    public IReadOnlyList<string> Keys => _generator.Keys;
+
     public IReadOnlyList<Call> Calls => _calls;
 
     /// <summary>True if clients should go on to a new episode.</summary>
@@ -25,10 +27,13 @@ internal sealed class Episode(RequestMix mix, string name, Random random)
     private IEnumerable<Call> OpenWrites => _calls.Where(static call => call is { Outcome: CallOutcome.Unknown, Request.Writes: true });
 
     /// <summary>Draws and records the calls that a connection sends together now. There may be none.</summary>
-    public List<Call> BeginPipeline(string connection, TimeSpan now)
+    public List<Call> BeginPipeline(string connection, TimeSpan now) => BeginPipeline(connection, _generator.NextPipeline(), now);
+
+    /// <summary>Records requests that a connection sends together now. Writes are left out while too many are open.</summary>
+    public List<Call> BeginPipeline(string connection, IEnumerable<Request> requests, TimeSpan now)
     {
         var pipeline = new List<Call>();
-        foreach (var request in _generator.NextPipeline())
+        foreach (var request in requests)
         {
             var isWriteOrWatch = request.Writes || request.Commands[0].Name == "WATCH"; // no WATCH is sent without its transaction
             if (!isWriteOrWatch || OpenWrites.Count() < OpenWritesMax)

@@ -53,6 +53,8 @@ internal sealed class RequestGenerator
         _selection = [.. basics, .. type.All.Where(_ => random.Next(3) > 0), .. AnyType.All.Where(_ => random.Next(3) == 0)];
     }
 
+    public IReadOnlyList<string> Keys => _keys;
+
     /// <summary>Returns the requests that a client sends together. A write through <c>IToystore</c> is always alone.</summary>
     public IReadOnlyList<Request> NextPipeline()
     {

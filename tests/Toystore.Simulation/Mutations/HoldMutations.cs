@@ -56,10 +56,7 @@ internal static class HoldMutations
                 "leader-frees-open-proposal",
                 "A leader releases the holds of a proposal that owners have yet to store.",
                 new Edit(Round, "var pending =", "var pending = IsPlanted ? null :")
-            )
-            {
-                MayEscape = "a plain request has to come before the recovery; HoldTests has the case",
-            },
+            ),
             new(
                 "time-frees-hold",
                 "An old hold ends although its slot could not be recovered.",
@@ -68,6 +65,22 @@ internal static class HoldMutations
             {
                 MayEscape = "a vote has to stay open for seconds while plain writes succeed; HoldTests has the case",
             },
+            new(
+                "promise-frees-hold",
+                "An owner frees the keys of a slot as soon as it promises a new ballot.",
+                new Edit(
+                    "src/Toystore.Node/Voting/Voter.cs",
+                    "await log.PromiseAsync(request, answers);",
+                    """
+                    await log.PromiseAsync(request, answers);
+                    foreach (var promised in IsPlanted ? request.Each.Where((_, at) => answers[at]!.Verdict == VoteVerdict.Yes) : [])
+                    {
+                        parts.Replica.Holds.NoteFinished(promised.Slot, promised.Vote.Ballot, TimeSpan.Zero);
+                        parts.Replica.Holds.Advance(TimeSpan.FromDays(1));
+                    }
+                    """
+                )
+            ),
             new(
                 "hold-freed-at-once",
                 "An owner without the records frees a key as soon as its slot is recovered.",
@@ -80,10 +93,7 @@ internal static class HoldMutations
                 "restart-forgets-holds",
                 "A restarted owner takes all keys for free.",
                 new Edit(Table, "slot => hasOtherLeaders ||", "slot => IsPlanted ? false : hasOtherLeaders ||")
-            )
-            {
-                MayEscape = "a restart and a SET have to come between a vote and its recovery; PlainRaceTests has the case",
-            },
+            ),
             new(
                 "refill-misses-holds",
                 "A new or refilled owner takes all keys for free.",

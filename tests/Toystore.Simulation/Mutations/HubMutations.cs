@@ -23,10 +23,7 @@ internal static class HubMutations
                 "hub-sends-no-digests",
                 "A proposal for several slots lacks the digests of the records that the hub has read alone.",
                 new Edit(ManyBallots, "[.. bySlot[lead.Slot]]", "IsPlanted ? [] : [.. bySlot[lead.Slot]]")
-            )
-            {
-                MayEscape = "the hub has to miss a write while all members are up and own all slots; HubCostTests has the case",
-            },
+            ),
             new(
                 "hub-trusts-one-owner",
                 "A hub that is no owner takes one owner's record, whatever the digests of the others.",

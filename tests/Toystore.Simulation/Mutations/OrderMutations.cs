@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes that only the check of linearizability finds.</summary>
+/// <summary>Mistakes with votes and fallbacks (docs/protocols/fallback.md).</summary>
 internal static class OrderMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =
@@ -66,6 +66,14 @@ internal static class OrderMutations
         )
         {
             From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
+        },
+        new(
+            "delete-leaves-hidden-value",
+            "DEL leaves a value that a concurrent delete hides from Redis clients.",
+            new Edit("src/Toystore.Commands/Keyspace.cs", "|| this[key].HasHiddenValue", "|| (!IsPlanted && this[key].HasHiddenValue)")
+        )
+        {
+            From = (int)(Shape.FirstRacing + Shape.FirstBatched),
         },
     ];
 }

@@ -31,6 +31,14 @@ internal static class PipelineMutations
             From = BySlot,
         },
         new(
+            "packed-read-asks-nobody",
+            "An owner answers a read of a collection from its own copy alone.",
+            new Edit("src/Toystore.Node/Requests/RequestBatch.Commands.cs", "MayAsk(needed,", "MayAsk(IsPlanted ? 1 : needed,")
+        )
+        {
+            From = Wholly,
+        },
+        new(
             "chain-for-each-slot",
             "A connection's jobs for different slots overtake each other under order all.",
             new Edit(Runs, "client.OrdersAllSlots = _order", "client.OrdersAllSlots = !IsPlanted && _order")

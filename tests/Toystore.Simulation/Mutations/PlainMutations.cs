@@ -38,10 +38,7 @@ internal static class PlainMutations
                 "every-store-counts",
                 "A copy counts although a round may have missed its write.",
                 new Edit(Order, "verdict == CopyCounts.Yes ||", "IsPlanted || verdict == CopyCounts.Yes ||")
-            )
-            {
-                MayEscape = Scripted,
-            },
+            ),
             new(
                 "every-write-back-counts",
                 "A read shows a value that it has written back behind a round.",
@@ -69,10 +66,7 @@ internal static class PlainMutations
                     if (request.Ordered is not null)
                     """
                 )
-            )
-            {
-                MayEscape = Scripted,
-            },
+            ),
             new(
                 "coordinator-falls-back-alone",
                 "An owner without a majority falls back for a node that has one.",

@@ -8,6 +8,8 @@ internal static class SharedBatchMutations
     private const string Shared = "src/Toystore.Node/Voting/Leads.Shared.cs";
     private const string Skipped = "src/Toystore.Node/Rounds/SkippedJobs.cs";
     private const string Work = "src/Toystore.Node/Rounds/CommandWork.cs";
+    private const string Proposal = "src/Toystore.Node/Voting/Proposal.cs";
+    private const string Claims = "src/Toystore.Node/Voting/ClaimQueue.cs";
     private const string Lead = "src/Toystore.Core/Voting/SlotLead.cs";
     private const string Acceptor = "src/Toystore.Core/Voting/SlotAcceptor.cs";
     private const string Tally = "src/Toystore.Core/Voting/ProposalTally.cs";
@@ -36,10 +38,7 @@ internal static class SharedBatchMutations
                 "job-passes-skipped-client",
                 "A job overtakes a skipped job of its client in another slot.",
                 new Edit(Skipped, "if (ordersClients &&", "if (!IsPlanted && ordersClients &&")
-            )
-            {
-                MayEscape = "another client has to read both keys in between; SharedBatchTests has the case",
-            },
+            ),
             new(
                 "shared-batch-lacks-receipt",
                 "A shared batch is stored without its receipt, and runs twice if its reply is lost.",
@@ -48,33 +47,39 @@ internal static class SharedBatchMutations
                     "_round.Commit.AddReceiptOf(request);",
                     "if (!IsPlanted || !request.IsShared) { _round.Commit.AddReceiptOf(request); }"
                 )
-            )
-            {
-                MayEscape = "the reply to a shared batch has to be lost; SharedBatchTests has the case",
-            },
+            ),
             new(
                 "one-refusal-keeps-ballots",
                 "The ballots go on after one owner's refusal, although another may still vote.",
                 new Edit(Tally, "(isVoted && _refused == 0)", "(isVoted && (IsPlanted ? _unvoted : _refused) == 0)")
-            )
-            {
-                MayEscape = "one owner has to refuse while another is silent; ProposalTallyTests has the case",
-            },
+            ),
             new(
                 "shared-proposal-recovered-in-part",
                 "A new leader completes a proposal only in the slots that it happens to lead.",
                 new Edit(Lead, "areAll = false;", "areAll = IsPlanted;")
-            )
-            {
-                MayEscape = "a leader has to be lost between its votes and its stores; SharedBatchTests has the case",
-            },
+            ),
             new(
                 "open-vote-taken-for-finished",
                 "A new leader skips a proposal because an earlier one of its ballot has finished.",
                 new Edit(Acceptor, "&& vote.Number <= _finished.Number", "&& (IsPlanted || vote.Number <= _finished.Number)")
+            ),
+            new(
+                "shared-proposal-lacks-slots",
+                "The proposal of a shared batch has only the changes of its first slot.",
+                new Edit(Proposal, "target.Add(place.Key,", "if (!IsPlanted || !IsShared || target == Parts[0]) target.Add(place.Key,")
+            ),
+            new(
+                "one-slot-chooses-proposal",
+                "A proposal is chosen as soon as one of its slots has a quorum.",
+                new Edit(Tally, "if (HasQuorums)", "if (HasQuorums || (IsPlanted && _agreed > 0))")
+            ),
+            new(
+                "elections-without-bound",
+                "Any number of elections run at a time.",
+                new Edit(Claims, "if (_running == attemptsMax)", "if (!IsPlanted && _running == attemptsMax)")
             )
             {
-                MayEscape = "a leader has to be lost between its votes and its stores; SharedBatchTests has the case",
+                MayEscape = "it only costs time, and needs more slots than a run uses; ManySlotsTests has the case",
             },
         }.Select(static mutation => mutation with { From = (int)Shape.FirstOrderedWholly + 1 }),
     ];

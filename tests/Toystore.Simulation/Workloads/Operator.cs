@@ -13,7 +13,7 @@ internal sealed class Operator(World world, Chance chance)
     /// <summary>Looks until it is over.</summary>
     public async Task RunAsync(Func<bool> isOver)
     {
-        while (!isOver())
+        while (!isOver() && world.Shape.Order is not { HasRaces: true }) // a run of races is too long for so many calls
         {
             await world.Loop.PassAsync(chance.Exponential(Pause));
             var node = chance.Pick(world.Nodes);

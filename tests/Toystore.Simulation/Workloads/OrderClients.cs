@@ -30,6 +30,11 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     /// <summary>Sends pipelines to any node, until the world's time has come, and for a while after a raise of the level.</summary>
     public Task RunAsync(long until)
     {
+        if (plan.HasRaces)
+        {
+            return RaceAsync(until);
+        }
+
         var raising = plan.RaisesLevel ? RaiseAsync() : Task.CompletedTask;
         var clients = Enumerable
             .Range(0, plan.Clients)
@@ -45,7 +50,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         var chance = world.For("order audit");
         foreach (var episode in _episodes)
         {
-            foreach (var request in episode.Audit())
+            foreach (var request in episode.Audit().Where(request => request.IsPlain || !plan.HasRaces))
             {
                 await AuditAsync(episode, request, chance);
             }
@@ -65,6 +70,11 @@ internal sealed class OrderClients(World world, OrderPlan plan)
 
             world.Trace.Note("order", explanation);
         }
+
+        if (plan.HasRaces)
+        {
+            await HiddenValue.CheckAsync(world);
+        }
     }
 
     private static Answer AnswerOf(Reply reply) =>
@@ -83,6 +93,20 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             Reply.Either(var inVersion2, _) => AnswerOf(inVersion2),
             _ => throw new InvalidOperationException($"{reply} is no reply for a client"),
         };
+
+    private async Task RaceAsync(long until)
+    {
+        List<Task> races = [];
+        await world.Loop.PassAsync(plan.Beat - Race.WarmUp);
+        while (world.Loop.Now + Race.WarmUp.Ticks < until)
+        {
+            BeginEpisode();
+            races.Add(new Race(world, _episodes[^1], world.For($"race {races.Count}"), SendAsync).RunAsync());
+            await world.Loop.PassAsync(plan.Beat);
+        }
+
+        await Task.WhenAll(races);
+    }
 
     private async Task RaiseAsync()
     {
@@ -158,7 +182,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         for (var tries = 0; tries < AuditTries; tries++)
         {
             var call = episode.Begin("last", request, Now);
-            await SendAsync(chance.Pick(world.Nodes.FindAll(static node => node.IsUp)).Index, [call]);
+            await SendAsync(chance.Pick(world.Nodes.FindAll(plan.MayAsk)).Index, [call]);
             if (call.Outcome == CallOutcome.Done)
             {
                 return;

@@ -1,4 +1,5 @@
 using Toystore.Simulation.Linearizability;
+using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 
@@ -14,5 +15,14 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>True if the cluster is founded at the level before the one order, and raised while the clients work.</summary>
     public bool RaisesLevel { get; init; }
 
-    public override string ToString() => $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
+    /// <summary>True if each beat has a <see cref="Race"/>, with clients and requests of its own.</summary>
+    public bool HasRaces { get; init; }
+
+    /// <summary>The index of a node that races never ask, because it may lack a majority; null for none.</summary>
+    public int? Avoided { get; init; }
+
+    public bool MayAsk(SimulatedNode node) => node.IsUp && node.Index != Avoided;
+
+    public override string ToString() =>
+        HasRaces ? $"races in order {Mix.Scope}" : $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
 }

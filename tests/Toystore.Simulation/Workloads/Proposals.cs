@@ -18,10 +18,11 @@ internal sealed class Proposals(World world, Chance chance)
     /// <summary>Changes it until it is over.</summary>
     public async Task RunAsync(Func<bool> isOver)
     {
-        // A topology takes more of the processor than all commands on collections in a run.
+        // A topology takes more of the processor than all commands on collections, or all races, in a run.
         if (
             !chance.Hits(
                 world.Shape.IsMixed ? 0.5
+                : world.Shape.Order is { HasRaces: true } ? 0
                 : world.Collections is null ? 0.2
                 : 0.02
             )

@@ -106,6 +106,9 @@ internal sealed record Shape
     /// <summary>From this seed on commands must be whole, and pipelines in order, across slots too.</summary>
     public const ulong FirstOrderedWholly = 31_000_000;
 
+    /// <summary>From this seed on faults hit single races between rounds and plain requests.</summary>
+    public const ulong FirstRacing = 32_000_000;
+
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
@@ -329,6 +332,11 @@ internal sealed record Shape
         if (shape.BatchesSingleWrites)
         {
             shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
+        }
+
+        if (seed >= FirstRacing)
+        {
+            return Themes.Races(shape, Chance.For(seed, "races"), seed);
         }
 
         if (seed >= FirstOrdered)

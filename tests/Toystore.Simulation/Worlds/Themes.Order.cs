@@ -55,21 +55,26 @@ internal static partial class Themes
             SkewMax = clocksAgree ? TimeSpan.Zero : shape.SkewMax,
             DriftMax = clocksAgree ? 0 : shape.DriftMax,
             FaultKinds = [.. some.FaultKinds.Where(kind => !(clocksAgree && kind == FaultKind.ClockJump))],
-            Work = shape.Work with
+            Work = InBackground(shape.Work) with
             {
-                Clients = 1,
-                Keys = 1,
-                LastWriteKeys = 0,
                 Duration = duration,
                 Pause = TimeSpan.FromMilliseconds(500),
                 Patience = isShort || keepsMajority ? TimeSpan.FromSeconds(2) : shape.Work.Patience,
-                OwnDurability = 0,
-                OwnQuorums = 0,
-                Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)],
             },
             Order = new OrderPlan(mix, Clients: chance.Next(3, 7), beat) { RaisesLevel = seed % 10 == 8 },
         };
     }
+
+    private static WorkloadPlan InBackground(WorkloadPlan work) =>
+        work with
+        {
+            Clients = 1,
+            Keys = 1,
+            LastWriteKeys = 0,
+            OwnDurability = 0,
+            OwnQuorums = 0,
+            Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)],
+        };
 
     private static Shape Healthy(Shape shape, int n, Chance chance)
     {
