@@ -87,7 +87,7 @@ public sealed class LongWorkTests
     ) =>
         Run(async cluster =>
         {
-            await cluster.AskAsync(0, "sadd {t} a");
+            await cluster.AskAsync(0, $"sadd {{t}} {new string('a', 3000)}"); // too large to be packed
             var (store, loads) = (cluster.Nodes[0].Store, 0);
             (store.Rule, store.FailedWritesStay) = (_ => failure, stays);
             Assert.Equal(error, await cluster.AskAsync(0, "sadd {t} b"));
