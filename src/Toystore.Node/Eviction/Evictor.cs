@@ -176,14 +176,21 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
             await Alarm.EndsBeforeAsync(Task.WhenAll(evictions), Deadline.After(LongPause, parts.Time), parts.Wheel);
         }
 
-        var isOver = Array.Exists(set.All, static cache => cache is { Excess: > 0, IsStalled: false });
-        return await CollectEvictionsAsync()
-            ?? (
-                isOver || _scanner.IsInFullScan ? Turn.Unfinished
-                : Array.Exists(set.All, static cache => cache.IsStalled) ? Turn.Failed
-                : Turn.Idle
-            );
+        if (await CollectEvictionsAsync() is { } outcome)
+        {
+            return outcome;
+        }
+
+        var over = Array.FindAll(set.All, static cache => cache.Excess > 0);
+        if (_scanner.IsInFullScan || Array.Exists(over, cache => !IsStuckFor(cache, IdlePause / 2)))
+        {
+            return Turn.Unfinished;
+        }
+
+        return over.Length > 0 ? Turn.Failed : Turn.Idle;
     }
+
+    private bool IsStuckFor(Cache cache, TimeSpan span) => cache.StuckSince is { } since && parts.Time.GetElapsedTime(since) >= span;
 
     private void Tidy(CacheSet set)
     {
@@ -204,7 +211,7 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
 
     private void CheckStall(Cache cache)
     {
-        var isStalled = cache.StuckSince is { } since && parts.Time.GetElapsedTime(since) >= StallTime;
+        var isStalled = IsStuckFor(cache, StallTime);
         if (isStalled && !cache.IsStalled)
         {
             logger.EvictionStalled(cache.Mark, _lastFailure ?? "none at this node");

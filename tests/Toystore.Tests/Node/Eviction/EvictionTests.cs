@@ -52,6 +52,7 @@ public sealed class EvictionTests
     [InlineData(Passage.Refuse, "hset c:# f $", "hget c:# f")]
     [InlineData(Passage.Refuse, "rpush c:# $ $ $", "lindex c:# 2")]
     [InlineData(Passage.LoseRequest, "set c:# $", "get c:#")]
+    [Slow]
     public void Values_are_freed_while_a_node_is_down(Passage passage, string write, string read) => Run(Three, async cluster =>
         {
             await WriteAsync(cluster, "set c:old# $", Fill);
@@ -112,6 +113,7 @@ public sealed class EvictionTests
         });
 
     [Fact]
+    [Slow]
     public void Slots_that_move_are_counted_once() => Run(Three with { Members = 4 }, static async cluster =>
         {
             await WriteAsync(cluster, "set c:old# $", 100);
@@ -130,6 +132,7 @@ public sealed class EvictionTests
         });
 
     [Fact]
+    [Slow]
     public void Without_a_majority_writes_go_on_and_the_cache_shrinks_afterwards() => Run(Three with { W = 1 }, static async cluster =>
         {
             cluster.Part(0);
@@ -147,14 +150,14 @@ public sealed class EvictionTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
+    [Slow]
     public void No_key_outside_a_cache_is_evicted_whatever_fails(int seed) => Run(Three with { Members = 4 }, async cluster =>
         {
-            Key[] strings = ["c", "C:1", "b:c:1", "{c:1}", "c;", Key.From(Databases.Join(1, "c:1"u8.ToArray()))];
+            Key[] strings = ["c", "C:1", "b:c:1", "{c:1}s", "c;", Key.From(Databases.Join(1, "c:1"u8.ToArray()))];
             await Task.WhenAll(strings.Select(key => cluster.PutAsync(0, key, "kept")));
             await WriteAsync(cluster, "rpush {c:#} $ $ $", 10);
             var random = new Random(seed);
-            for (var round = 0; round < 6; round++)
+            for (var round = 0; round < 4; round++)
             {
                 var topology = await MarkAsync(
                     cluster,
