@@ -64,6 +64,7 @@ internal sealed partial class FeedKeys(
             // The owner's clock may be ahead of this one.
             var left = notice.Kind == NoticeKind.Expired ? local.EndOf(notice.Key, notice.Container, local.Now) - local.Now : null;
             entry.NeedsRead = true;
+            entry.IsInDoubt = true;
             Want(entry, notice.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
             return;
         }
@@ -149,6 +150,7 @@ internal sealed partial class FeedKeys(
         if (read is not null && !entry.NeedsRead && Covers(entry.Told, entry.Wanted!))
         {
             (entry.Wanted, entry.Tries) = (null, 0);
+            entry.IsInDoubt = false;
             _unread.Remove(entry);
             return;
         }
@@ -163,7 +165,11 @@ internal sealed partial class FeedKeys(
     /// <summary>True if an owner has sent a notice of a key that has not been reported yet.</summary>
     public bool HasUnreported(Key key) =>
         _entries.TryGetValue(key, out var entry)
-        && (entry.Wanted is not null || entry.Notices.Exists(notice => !Covers(entry.Told, notice.State)));
+        && (
+            entry.IsInDoubt
+            || (entry.Wanted is { } wanted && !Covers(entry.Told, wanted))
+            || entry.Notices.Exists(notice => !Covers(entry.Told, notice.State))
+        );
 
     /// <summary>Keeps a key in memory while it is read for one watcher, until <see cref="EndScanRead"/>.</summary>
     public void BeginScanRead(Key key) => EntryOf(key).Readers++;
@@ -272,6 +278,8 @@ internal sealed partial class FeedKeys(
         public Container? Wanted { get; set; } // the state that a read has to show
 
         public bool NeedsRead { get; set; } // one that begins from now on
+
+        public bool IsInDoubt { get; set; } // until such a read has ended
 
         public long OpenSince { get; set; }
 

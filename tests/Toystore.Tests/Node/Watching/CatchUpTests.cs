@@ -28,6 +28,30 @@ public sealed class CatchUpTests
         );
 
     [Fact]
+    public void A_write_whose_last_notices_are_late_counts_as_reported_before_its_read_has_ended() =>
+        Run(
+            async (cluster, feed, reported) =>
+            {
+                var key = cluster.KeyOf(1, 2, 3);
+                int[] late = [2, 3];
+                foreach (var owner in late)
+                {
+                    cluster.Link(0, owner).Rule = static request => request is PeerRequest.Watch ? Passage.Deliver : Passage.LoseRequest;
+                    cluster.Link(0, owner).Hold();
+                }
+
+                await cluster.PutAsync(1, key, "v");
+                await cluster.PassAsync(600);
+                Assert.True(feed.Keys.HasUnreported(key));
+
+                Array.ForEach(late, owner => cluster.Link(0, owner).Release());
+                await cluster.PassAsync(10);
+                Assert.Single(reported);
+                Assert.False(feed.Keys.HasUnreported(key));
+            }
+        );
+
+    [Fact]
     public void Callers_share_the_polls_of_a_catch_up() =>
         Run(
             async (cluster, feed, _) =>
