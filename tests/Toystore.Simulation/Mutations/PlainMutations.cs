@@ -71,10 +71,7 @@ internal static class PlainMutations
                 "coordinator-falls-back-alone",
                 "An owner without a majority falls back for a node that has one.",
                 new Edit(Router, "Order = WriteOrder.Expected", "Order = IsPlanted ? WriteOrder.Preferred : WriteOrder.Expected")
-            )
-            {
-                MayEscape = "an owner has to be cut off from the other owners only; PlainOrderTests has the case",
-            },
+            ),
         }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched) }),
     ];
 }
