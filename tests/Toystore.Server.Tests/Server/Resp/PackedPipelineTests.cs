@@ -1,6 +1,5 @@
 using Toystore.Core.Placement;
 using Toystore.Node;
-using Toystore.Node.Routing;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using Toystore.Tests.Storage.Redis;
@@ -45,11 +44,11 @@ public sealed class PackedPipelineTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Reads_among_writes_travel_with_them_until_many_have_come_in_a_row()
+    public async Task Reads_among_writes_travel_with_them()
     {
         await using var client = await StartAloneAsync();
-        await CheckAsync(client, $"HGET h a; HSET h a 2; {Times(100, "HGET h a")}", $"1; :0; {Times(100, "2")}");
-        Assert.Equal(PackedReadChoice.SkippedAfterMix, ReadsAsJobs);
+        await CheckAsync(client, $"HGET h a; HSET h a 2; {Times(50, "HGET h a")}", $"1; :0; {Times(50, "2")}");
+        Assert.Equal(50, ReadsAsJobs);
     }
 
     [Fact]
@@ -73,9 +72,11 @@ public sealed class PackedPipelineTests : IAsyncDisposable
     {
         _nodes.AddRange(MemoryNodes.Of(copies: 2, _store, new MemoryStore()));
         await Task.WhenAll(_nodes.Select(static node => node.StartAsync(Cancel)));
-        await using var client = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System).Connect();
+        _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System);
+        await using var writer = _server.Connect();
+        await using var client = _server.Connect();
         var value = new string('v', bytes);
-        await RedisServer.UntilAsync("the hash is written", async () => await client.AskAsync($"HSET h a {value}") is [':', _]);
+        await RedisServer.UntilAsync("the hash is written", async () => await writer.AskAsync($"HSET h a {value}") is [':', _]);
         await _store.Kept.WriteAsync(new StoreBatch().Delete(StoreKey.Data("h")), Durability.Fsync, Cancel);
 
         await CheckAsync(client, "HGET h a; HLEN {h}x; LLEN {h}y; HSET h a 2", $"{value}; :0; :0; :0");
@@ -97,8 +98,8 @@ public sealed class PackedPipelineTests : IAsyncDisposable
     {
         _nodes.Add(await MemoryNodes.StartAloneAsync(_store, "started", static options => options.InitialOrder = CommandOrder.All));
         _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System, mode: RedisMode.Standalone);
-        var client = _server.Connect();
-        Assert.Equal(":1", await client.AskAsync("HSET h a 1"));
-        return client;
+        await using var writer = _server.Connect();
+        Assert.Equal(":1", await writer.AskAsync("HSET h a 1"));
+        return _server.Connect(); // a read of the writer becomes a job if it arrives while that reply is being flushed
     }
 }
