@@ -33,7 +33,7 @@ internal static class PackingMutations
             )
         )
         {
-            From = First,
+            From = First + 9,
         },
         new(
             "write-has-only-its-change",
@@ -41,7 +41,7 @@ internal static class PackingMutations
             new Edit(Write, "if (!Drops[index++])", "if (!Drops[index++] && !(IsPlanted && !Added.IsEmpty))")
         )
         {
-            From = First,
+            From = First + 3,
         },
         new(
             "write-drops-unread-elements",
@@ -54,6 +54,7 @@ internal static class PackingMutations
         )
         {
             From = First,
+            MayEscape = "an element has to arrive between a read and its write without a vote; PackedElementsTests has the case",
         },
         new(
             "digests-ignore-elements",
@@ -62,22 +63,25 @@ internal static class PackingMutations
         )
         {
             From = First,
+            MayEscape = "a plain delete has to cover a head but not what that removed; PackedElementsTests has the case",
         },
         new(
             "growth-moves-elements",
             "A collection that outgrows its record moves its packed elements into records.",
             new Edit(
                 Plan,
-                "AddHead(key, cached, head, packer.Finish());",
+                "var collection = key.Content.Collection!;",
                 """
-                var moves = IsPlanted && cached != key.Cached;
-                foreach (var each in moves ? collection.All.Where(PackedOverlay.IsPacked).ToList() : []) { AddElement(cached!, null, each); }
-                AddHead(key, cached, head, moves ? null : packer.Finish());
+                var collection = key.Content.Collection!;
+                if (IsPlanted && cached is not null && !head.HasRecords && collection == key.Found.Collection) {
+                    foreach (var each in collection.All.Where(PackedOverlay.IsPacked).ToList()) { AddElement(cached, null, each); }
+                    packed = null;
+                }
                 """
             )
         )
         {
-            From = First,
+            From = First + 39,
         },
         new(
             "long-element-packed",
@@ -85,7 +89,7 @@ internal static class PackingMutations
             new Edit(Packer, "element.Length > _bytesLeft", "(!IsPlanted && element.Length > _bytesLeft)")
         )
         {
-            From = First,
+            From = First + 7,
         },
         new(
             "records-share-generation",
@@ -98,6 +102,7 @@ internal static class PackingMutations
         )
         {
             From = First,
+            MayEscape = "the oracles allow a concurrent write to bring records back after a plain delete; PackingTests has the case",
         },
         new(
             "unpacked-in-one-commit",
@@ -106,6 +111,7 @@ internal static class PackingMutations
         )
         {
             From = First,
+            MayEscape = "a stand-in has to fail between two records of one write; PackingTests has the case",
         },
         new(
             "elements-outlast-head",
@@ -113,7 +119,7 @@ internal static class PackingMutations
             new Edit(Container, "|| swept.Has(ValueKind.Collection)", "|| IsPlanted || swept.Has(ValueKind.Collection)")
         )
         {
-            From = First,
+            From = First + 13,
         },
     ];
 }

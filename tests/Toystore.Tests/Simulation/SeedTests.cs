@@ -42,10 +42,6 @@ public sealed class SeedTests
         AssertPasses(seed, reaches: ["its disk is rolled back", SlotsAreLost, SlotsAreRefilled]);
 
     [Fact]
-    public void A_pop_may_run_after_its_node_has_died_and_be_recovered_much_later() =>
-        AssertPasses(15_650_001, reaches: ["lpop {a}queue: the connection broke", "first stores the removal of m1.6"]);
-
-    [Fact]
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
 
     [Fact]

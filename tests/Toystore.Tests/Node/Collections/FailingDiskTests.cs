@@ -18,23 +18,29 @@ public sealed class FailingDiskTests
     };
 
     [Fact]
-    public void A_read_in_a_round_that_cannot_hold_its_key_has_the_elements_that_the_leaders_disk_lacks() =>
-        Unpacked.Run(Uncached, async cluster =>
+    public void A_sole_owner_whose_reads_fail_now_and_then_answers_with_all_members_or_with_an_error() =>
+        Unpacked.Run(Uncached with { Members = 1, N = 1, R = 1, W = 1 }, async cluster =>
         {
-            var owners = cluster.OwnersOf("{t}");
-            await cluster.AskAsync(owners[0], "sadd {t} a b");
-            await cluster.AskAsync(owners[0], "sadd {t}other a");
+            await cluster.AskAsync(0, "sadd {t} a b");
             await cluster.PassAsync(3000);
-            await cluster.Nodes[owners[0]].Store.Kept.WriteAsync(new StoreBatch().Delete(Added), Durability.Fsync, CancellationToken.None);
-            foreach (var owner in owners[1..])
+            var (store, chance) = (cluster.Nodes[0].Store, new Random(1));
+            store.FailsRead = () => chance.Next(3) > 0;
+            store.Naming = async () =>
             {
-                cluster.Link(owners[0], owner).Rule = static request =>
-                    request is PeerRequest.HoldKey or PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
+                await cluster.PassAsync(1);
+                store.IsInOrder = !store.FailsRead();
+            };
+
+            // A write in the same round makes the read hold its key, which may fail although the head can be read.
+            var replies = new HashSet<string>();
+            for (var round = 0; round < 200; round++)
+            {
+                string[] requests = ["smembers {t}", "srem {t} none", "smembers {t}", "srem {t} none", "smembers {t}"];
+                replies.UnionWith(await Task.WhenAll(requests.Select(request => cluster.AskAsync(0, request))));
             }
 
-            string[] requests = ["sadd {t}other b", "sadd {t} a", "smembers {t}"]; // the last two wait for the first, and share a round
-            var replies = await Task.WhenAll(requests.Select(request => cluster.AskAsync(owners[0], request)));
-            Assert.Equal("[a b]", replies[2]);
+            Assert.Equal(["[a b]"], replies.Where(static reply => reply.StartsWith('[')));
+            Assert.Contains("CLUSTERDOWN", replies);
         });
 
     [Fact]

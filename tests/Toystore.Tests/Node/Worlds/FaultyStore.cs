@@ -36,6 +36,9 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>From now on nothing is read or written: the machine is off.</summary>
     public bool IsOff { get; set; }
 
+    /// <summary>The function that decides whether the next read of a record fails; null if none does.</summary>
+    public Func<bool>? FailsRead { get; set; }
+
     /// <summary>All writes it was asked for.</summary>
     public List<(StoreBatch Batch, Durability Durability)> Asked { get; } = [];
 
@@ -158,7 +161,7 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
             await held.Task;
         }
 
-        if (IsOff || (key.Area == StoreArea.Data && _unreadable.Contains(key.Key)))
+        if (IsOff || (key.Area == StoreArea.Data && (_unreadable.Contains(key.Key) || FailsRead?.Invoke() == true)))
         {
             return new StoreRead(StoreReadStatus.Unreadable, default);
         }
@@ -173,6 +176,7 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         length = 0;
         return _heldReads is null
             && !IsOff
+            && FailsRead is null
             && !_unreadable.Contains(key.Key)
             && !_inSpoiledBlock.Contains(key.Key)
             && kept.TryPeek(key, into, out length);

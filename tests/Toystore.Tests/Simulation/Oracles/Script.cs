@@ -9,6 +9,7 @@ using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Traces;
+using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 
@@ -74,6 +75,8 @@ internal sealed class Script : IClusterUnderTest
     public int QueuedBytesMax => 1000;
 
     public int SiblingsMax { get; set; } = 100;
+
+    public CollectionPlan? Collections { get; init; }
 
     public List<QueueReading> Lengths { get; } = [];
 
