@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Node.Jobs;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
 
@@ -39,17 +40,13 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
         }
     }
 
-    // The history does not list the keys, elements and receipts of these runs, so this looks at the whole disks.
+    // The history lists no receipts, and in runs that excuse no damage no keys or elements either. So this looks at the whole disks.
     private string? RottenAnywhere()
     {
-        if (!cluster.ExcusesNoDamage)
-        {
-            return null;
-        }
-
         var rotten =
             from node in Enumerable.Range(0, cluster.Nodes)
             from record in cluster.RecordsOf(node)
+            where cluster.ExcusesNoDamage || (Receipt.IsKey(record.Key.Key) && cluster.Ring.QuorumsOf(record.Key.Slot).Writes > 1)
             where !HeldRecord.Of(record.Key.Key, record.Bytes).IsReadable
             select string.Create(CultureInfo.InvariantCulture, $"The record of {record.Key.Key} at n{node + 1:x}");
         return rotten.FirstOrDefault();
