@@ -155,7 +155,7 @@ internal ref struct PackedWriter()
             return PackedElements.None;
         }
 
-        var elements = new PackedElements(_buffer[.._length], _count, _digest);
+        var elements = new PackedElements(_buffer.AsSpan(0, _length).ToArray(), _count, _digest);
         ArrayPool<byte>.Shared.Return(_buffer);
         return elements;
     }

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Collections;
 

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Toystore.Commands;
 using Toystore.Node.Collections;
