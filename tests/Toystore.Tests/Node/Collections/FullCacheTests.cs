@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Toystore.Commands;
 using Toystore.Node.Collections;
 using Toystore.Node.Runtime;
