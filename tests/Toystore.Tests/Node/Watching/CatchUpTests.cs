@@ -40,13 +40,15 @@ public sealed class CatchUpTests
                     cluster.Link(0, owner).Hold();
                 }
 
+                await cluster.PutAsync(1, $"{{{key}}}first", "ends the waiting polls");
+                await cluster.PassAsync(50);
                 await cluster.PutAsync(1, key, "v");
                 await cluster.PassAsync(600);
                 Assert.True(feed.Keys.HasUnreported(key));
 
                 Array.ForEach(late, owner => cluster.Link(0, owner).Release());
                 await cluster.PassAsync(10);
-                Assert.Single(reported);
+                Assert.Equal(2, reported.Count);
                 Assert.False(feed.Keys.HasUnreported(key));
             }
         );

@@ -5,6 +5,8 @@ using Toystore.Storage.Rocks;
 namespace Toystore.Tests.Storage.Rocks;
 
 [Integration]
+[CollectionDefinition(nameof(NativeHeapTests), DisableParallelization = true)] // all tests share the allocator
+[Collection(nameof(NativeHeapTests))]
 public sealed partial class NativeHeapTests
 {
     private const int BlockBytes = 256 << 10;
