@@ -21,7 +21,14 @@ internal static class ProgramRates
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(3, 5);
         var only = BenchOptions.Only("ASP.NET cache", "Hangfire", "BullMQ, hash tag", "BullMQ");
-        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.") { jobs, rounds, builds, sizes, only };
+        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.")
+        {
+            jobs,
+            rounds,
+            builds,
+            sizes,
+            only,
+        };
         command.SetAction(
             async (parsed, _) =>
             {
