@@ -57,7 +57,7 @@ internal static class OrderMutations
         },
         new(
             "fallback-with-majority",
-            "A job falls back as soon as its first owner does not answer.",
+            "A job falls back as soon as its leader does not answer.",
             new Edit(
                 "src/Toystore.Node/Requests/LeaderSearch.cs",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",

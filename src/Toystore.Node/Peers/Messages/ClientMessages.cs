@@ -6,7 +6,7 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Brings a message to those who listen to its channel at the receiver. Answered by <see cref="PeerReply.Published"/>; releases that do
+    /// Delivers a message to its channel's subscribers at the receiver. Answered by <see cref="PeerReply.Published"/>; releases that do
     /// not know it have no listeners.
     /// </summary>
     public sealed record Publish(ChannelKind Kind, ReadOnlyMemory<byte> Channel, ReadOnlyMemory<byte> Message) : PeerRequest

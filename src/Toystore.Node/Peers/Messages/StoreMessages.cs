@@ -21,7 +21,7 @@ internal abstract partial record PeerRequest
         /// <summary>True if it is kept in the place of that owner, and so counts towards W.</summary>
         public bool Counts { get; init; }
 
-        /// <summary>The dot of the new write that it brings, if it does; none for a copy of what is there already.</summary>
+        /// <summary>The dot of the new write; none if the request only copies existing versions.</summary>
         public Dot Newest { get; init; }
 
         /// <summary>The receiver's stamp, as its sender knew it before it read what is sent; 0 if it did not.</summary>
