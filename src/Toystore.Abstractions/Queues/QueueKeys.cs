@@ -1,0 +1,65 @@
+using System.Diagnostics.CodeAnalysis;
+using Toystore.Core;
+
+namespace Toystore.Queues;
+
+/// <summary>The keys of a work queue. Its name is their hash tag. Scores are Unix milliseconds by the leader's clock.</summary>
+internal sealed class QueueKeys
+{
+    /// <summary>The prefix of the keys of all queues.</summary>
+    public const string Prefix = "queue:{";
+
+    private const string JobsSuffix = "}:jobs";
+    private const int NameLengthMax = 200;
+
+    /// <summary>Creates the keys of a queue.</summary>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public QueueKeys(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        Name = IsValid(name)
+            ? name
+            : throw new ArgumentException($"The name of a queue must have 1 to {NameLengthMax} characters, and no braces.", nameof(name));
+    }
+
+    /// <summary>The name of the queue.</summary>
+    public string Name { get; }
+
+    /// <summary>A hash from id to payload, with every job that is waiting, leased or dead.</summary>
+    public Key Jobs => Prefix + Name + JobsSuffix;
+
+    /// <summary>A hash from id to JSON: a job's attempts, lease token, last error and trace context.</summary>
+    public Key States => KeyOf("states");
+
+    /// <summary>A sorted set of ids, by the time when they are due.</summary>
+    public Key Waiting => KeyOf("waiting");
+
+    /// <summary>A sorted set of ids, by the end of their leases.</summary>
+    public Key Leased => KeyOf("leased");
+
+    /// <summary>A sorted set of ids, by the time when they were dead-lettered.</summary>
+    public Key Dead => KeyOf("dead");
+
+    /// <summary>A sorted set of the ids of completed jobs, by the time when they can be used again.</summary>
+    public Key Completed => KeyOf("completed");
+
+    /// <summary>A list that has an item while idle receivers should check the queue.</summary>
+    public Key Signal => KeyOf("signal");
+
+    /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
+    public Key ReceiptOf(string caller) => KeyOf($"receipt:{caller}");
+
+    /// <summary>Recognizes the key <see cref="Jobs"/>, so that a listing of <see cref="Prefix"/> finds each queue with jobs once.</summary>
+    public static bool TryParse(Key key, [NotNullWhen(true)] out QueueKeys? queue)
+    {
+        var text = key.ToString();
+        var matches = text.StartsWith(Prefix, StringComparison.Ordinal) && text.EndsWith(JobsSuffix, StringComparison.Ordinal);
+        var name = matches ? text[Prefix.Length..^JobsSuffix.Length] : "";
+        queue = IsValid(name) ? new QueueKeys(name) : null;
+        return queue is not null;
+    }
+
+    private static bool IsValid(string name) => name.Length is > 0 and <= NameLengthMax && !name.AsSpan().ContainsAny('{', '}');
+
+    private Key KeyOf(string part) => $"{Prefix}{Name}}}:{part}";
+}
