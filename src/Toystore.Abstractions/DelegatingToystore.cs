@@ -7,7 +7,7 @@ namespace Toystore;
 /// A store that passes every call on to another one. Derive from it to change some calls, and to keep those of later releases.
 /// </summary>
 /// <param name="inner">The store that gets the calls.</param>
-public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
+public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock, IHasDatabase
 {
     /// <inheritdoc/>
     public virtual JsonSerializerOptions? JsonOptions => inner.JsonOptions;
@@ -17,6 +17,9 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
 
     /// <inheritdoc/>
     TimeProvider IHasClock.Clock => IHasClock.Of(inner);
+
+    /// <inheritdoc/>
+    int IHasDatabase.Database => IHasDatabase.Of(inner);
 
     /// <inheritdoc/>
     public virtual ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -82,6 +85,10 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
     /// <inheritdoc/>
     public virtual ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
         inner.ExecuteAsync(command, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        inner.RunAsync(request, cancellationToken);
 
     /// <inheritdoc/>
     public virtual ValueTask<long> PublishAsync(

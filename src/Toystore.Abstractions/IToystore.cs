@@ -107,6 +107,19 @@ public interface IToystore
             }
         );
 
+    /// <summary>
+    /// Runs any Redis command about keys, a script, or a transaction. A transaction that commits returns a
+    /// <see cref="CommandOutcome.Many"/> with one reply for each command. <see cref="ToystoreTransactions"/> has the typed calls.
+    /// </summary>
+    /// <remarks>Blocking and cancellation work as for <see cref="ExecuteAsync"/>.</remarks>
+    ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        new(
+            new CommandOutcome.Invalid($"{GetType().Name} does not offer transactions or scripts. A wrapper can derive from DelegatingToystore.")
+            {
+                IsNotOffered = true,
+            }
+        );
+
     /// <summary>Sends a message to the present subscribers of a channel, at all nodes. Returns their number.</summary>
     /// <exception cref="ToystoreException">The message was not sent, or that is unknown.</exception>
     ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>

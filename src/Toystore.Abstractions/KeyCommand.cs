@@ -23,11 +23,13 @@ public sealed record KeyCommand(string Name, Key Key, IReadOnlyList<ReadOnlyMemo
     /// <inheritdoc/>
     public override string ToString() => string.Join(' ', [Name, $"{Key}", .. Arguments.Select(static each => Printable.Of(each.Span))]);
 
-    private static ReadOnlyMemory<byte> BytesOf(object argument) =>
+    /// <summary>Returns the bytes of an argument.</summary>
+    internal static ReadOnlyMemory<byte> BytesOf(object argument) =>
         argument switch
         {
             ReadOnlyMemory<byte> bytes => bytes,
             byte[] bytes => bytes,
+            Key key => key.Memory,
             string text => Encoding.UTF8.GetBytes(text),
             double.PositiveInfinity => "+inf"u8.ToArray(),
             double.NegativeInfinity => "-inf"u8.ToArray(),
@@ -41,7 +43,7 @@ public sealed record KeyCommand(string Name, Key Key, IReadOnlyList<ReadOnlyMemo
         };
 }
 
-/// <summary>The outcome of a <see cref="KeyCommand"/>: its reply as RESP2 has it, or a failure.</summary>
+/// <summary>The outcome of a command or a transaction: its reply as RESP2 has it, or a failure.</summary>
 public abstract record CommandOutcome
 {
     private CommandOutcome() { }
@@ -65,6 +67,9 @@ public abstract record CommandOutcome
         /// <inheritdoc/>
         public override string ToString() => $"[{string.Join(", ", Items)}]";
     }
+
+    /// <summary>A transaction wrote nothing, because the command at this index did not return its expected reply.</summary>
+    public sealed record ConditionFailed(int Index) : CommandOutcome;
 
     /// <summary>The command was not run, and will not run later either.</summary>
     public sealed record NotDone(NotDoneReason Reason, string Detail) : CommandOutcome

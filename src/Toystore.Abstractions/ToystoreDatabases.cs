@@ -16,11 +16,13 @@ public static class ToystoreDatabases
         return Databases.PrefixOf(database).IsEmpty ? store : new Database(store, database);
     }
 
-    private sealed class Database(IToystore store, int number) : DelegatingToystore(store)
+    private sealed class Database(IToystore store, int number) : DelegatingToystore(store), IHasDatabase
     {
         private static readonly string TooLong = FormattableString.Invariant(
             $"A key outside database 0 must have 1 to {Key.BytesMax - Databases.PrefixBytes} bytes."
         );
+
+        int IHasDatabase.Database => number;
 
         public override ValueTask<ReadOutcome> GetAsync(
             Key key,
@@ -118,6 +120,11 @@ public static class ToystoreDatabases
             Whole(command.Key) is { } whole
                 ? base.ExecuteAsync(command with { Key = whole }, cancellationToken)
                 : new(new CommandOutcome.Invalid(TooLong));
+
+        public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+            request.Database == 0
+                ? base.RunAsync(request with { Database = number }, cancellationToken)
+                : new(new CommandOutcome.Invalid($"This store is already in database {number}. Name the database only once."));
 
         private static Key NameOf(Key key) => Key.From(Databases.NameOf(key));
 

@@ -191,7 +191,8 @@ public static partial class ToystoreExtensions
         return new WithJsonStrings(store);
     }
 
-    private static async ValueTask<IReadOnlyList<Value>> ReadValuesAsync(
+    /// <summary>Returns the values of a key, and throws if it cannot be read.</summary>
+    internal static async ValueTask<IReadOnlyList<Value>> ReadValuesAsync(
         IToystore store,
         Key key,
         ReadOptions options,

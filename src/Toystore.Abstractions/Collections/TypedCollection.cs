@@ -20,6 +20,8 @@ public abstract class TypedCollection<T>
     /// <summary>The key of the collection.</summary>
     public Key Key { get; }
 
+    internal IToystore Store => _store;
+
     private protected TimeProvider Time => IHasClock.Of(_store);
 
     /// <summary>Returns the number of elements.</summary>
@@ -59,11 +61,11 @@ public abstract class TypedCollection<T>
             var text => double.Parse(text, CultureInfo.InvariantCulture),
         };
 
-    private protected object BytesOf(T value) => _format.ToBytes(value);
+    internal object BytesOf(T value) => _format.ToBytes(value);
 
     private protected T ObjectOf(ReadOnlyMemory<byte> bytes) => _format.FromBytes(Key, bytes);
 
-    private protected T? ObjectOf(CommandOutcome reply) => reply is CommandOutcome.Text(var bytes) ? ObjectOf(bytes) : default;
+    internal T? ObjectOf(CommandOutcome reply) => reply is CommandOutcome.Text(var bytes) ? ObjectOf(bytes) : default;
 
     private protected ValueTask<CommandOutcome> TryRunAsync(string name, object[] arguments, CancellationToken cancellationToken) =>
         _store.ExecuteAsync(KeyCommand.Of(name, Key, arguments), cancellationToken);
