@@ -123,7 +123,9 @@ internal sealed class RespDoor : ConnectionHandler
         var (tls, from) = (connection.Features.Get<ITlsConnectionFeature>(), connection.RemoteEndPoint as IPEndPoint);
         var isHere =
             from is null || IPAddress.IsLoopback(from.Address) || from.Address.Equals((connection.LocalEndPoint as IPEndPoint)?.Address);
-        var caller = _access.Of(new Origin("redis", from?.Address, from?.Port ?? 0, tls is not null || isHere), tls?.ClientCertificate);
+        var caller =
+            (connection as LocalConnection)?.Caller
+            ?? _access.Of(new Origin("redis", from?.Address, from?.Port ?? 0, tls is not null || isHere), tls?.ClientCertificate);
         if (!caller.IsIn)
         {
             _access.RefuseCertificate(caller);

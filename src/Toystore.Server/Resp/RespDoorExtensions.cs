@@ -40,20 +40,11 @@ public static class RespDoorExtensions
         ArgumentNullException.ThrowIfNull(server);
         var services = server.ApplicationServices;
         var (time, loggers) = (services.GetService<TimeProvider>() ?? TimeProvider.System, services.GetRequiredService<ILoggerFactory>());
-        var door = new Lazy<RespDoor>(() =>
-            new RespDoor(
-                services.StoreForDoors(),
-                services.GetRequiredService<IClusterView>(),
-                options
-                    ?? services.GetService<RespDoorOptions>()
-                    ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value),
-                time,
-                loggers.CreateLogger<RespDoor>(),
-                services.GetService<ToystoreNode>()
-            )
-        );
+        var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options));
         if (options?.SentinelName is null)
         {
+            services.GetService<LocalRedis>()?.Door = door;
+
             // Scripts of other nodes' clients may need the endpoint before any client has connected to it.
             services
                 .GetService<IHostApplicationLifetime>()
@@ -82,6 +73,19 @@ public static class RespDoorExtensions
         });
         return server;
     }
+
+    /// <summary>Creates a Redis endpoint from an application's services. Null options stand for the application's.</summary>
+    internal static RespDoor CreateRespDoor(this IServiceProvider services, RespDoorOptions? options) =>
+        new(
+            services.StoreForDoors(),
+            services.GetRequiredService<IClusterView>(),
+            options
+                ?? services.GetService<RespDoorOptions>()
+                ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value),
+            services.GetService<TimeProvider>() ?? TimeProvider.System,
+            services.GetRequiredService<ILoggerFactory>().CreateLogger<RespDoor>(),
+            services.GetService<ToystoreNode>()
+        );
 
     /// <summary>
     /// Listens where a URL with this host and port would: at an IP address, at this machine for <c>localhost</c>, at all addresses for any
