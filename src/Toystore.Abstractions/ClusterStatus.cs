@@ -264,6 +264,14 @@ public sealed record NodeStatus(
     /// <summary>The node's use of TLS with the other nodes: <c>accept</c>, <c>prefer</c> or <c>require</c>; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PeerTls { get; init; }
+
+    /// <summary>The number of open connections to the node's Redis and Sentinel ports; null if the node does not count them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? RedisClients { get; init; }
+
+    /// <summary>The number of open connections to the node's HTTP port; null if the node does not count them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? HttpClients { get; init; }
 }
 
 /// <summary>A node's report on itself as a member, and its opinion of the others.</summary>

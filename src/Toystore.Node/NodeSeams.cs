@@ -138,6 +138,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>Returns the address at which clients reach this node's Sentinel; null if it has none.</summary>
     public Func<string?> SentinelAddress { get; init; } = static () => null;
 
+    /// <summary>Returns the numbers of open client connections; null if they are not counted.</summary>
+    public Func<(long Redis, long Http)?> CountClients { get; init; } = static () => null;
+
     /// <summary>The clients that Sentinels have sent to this node.</summary>
     public SentinelClients SentinelClients { get; init; } = new();
 

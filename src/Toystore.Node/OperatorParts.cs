@@ -81,6 +81,7 @@ internal sealed class OperatorParts
     {
         var (seams, counters, hints) = (_basis.Seams, _basis.Counters, _copies.Hints);
         var (state, process) = (seams.Store.State, seams.Process());
+        var clients = seams.CountClients();
         return new NodeStatus(
             ThisRelease.Version,
             process.Id,
@@ -104,6 +105,8 @@ internal sealed class OperatorParts
             IsDraining = seams.IsDraining(),
             CannotWrite = seams.CannotWrite(),
             Sentinel = seams.SentinelAddress(),
+            RedisClients = clients?.Redis,
+            HttpClients = clients?.Http,
             Settings = _settings,
             PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),

@@ -164,6 +164,9 @@ public sealed partial class ToystoreNode
     /// <summary>The sources of the scripts that clients may run by their digests.</summary>
     internal ScriptSources Scripts { get; } = new();
 
+    /// <summary>The function that counts open client connections; null if the node has no ports of its own for clients.</summary>
+    internal Func<(long Redis, long Http)>? CountClients { get; set; }
+
     /// <summary>The function that answers a user's commands about the server for scripts; null without a Redis endpoint.</summary>
     internal Func<string?, WordList, ValueTask<Reply>>? RedisServer { get; set; }
 
@@ -291,6 +294,7 @@ public sealed partial class ToystoreNode
                 RedisServer = () => RedisServer,
                 IsDraining = () => IsDraining,
                 CannotWrite = () => WriteProblem is not null,
+                CountClients = () => CountClients?.Invoke(),
                 SentinelAddress = SentinelAddress,
                 SentinelClients = SentinelClients,
                 Departed = () => Departed?.Invoke(),

@@ -40,6 +40,9 @@ internal sealed class DoorMetrics : IDisposable
     /// <summary>Counts the connections to an address for Redis clients.</summary>
     public void CountRedis(ListenOptions listen) => Count(listen, _redis);
 
+    /// <summary>Returns the numbers of open connections.</summary>
+    public (long Redis, long Http) CountOpen() => (_redis.Open.Value, _http.Open.Value);
+
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 

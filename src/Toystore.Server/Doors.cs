@@ -77,6 +77,7 @@ internal static class Doors
         var certificate = doors.Certificate is { } file ? Certificate(file, doors, server.ApplicationServices) : null;
         RequireAuthoritiesApart(doors, node);
         server.UseToystoreLimits();
+        server.ApplicationServices.GetService<ToystoreNode>()?.CountClients = connections.CountOpen;
         if (http is { } pages)
         {
             server.ListenAt(pages, listen => Around(listen, connections.CountHttp));
