@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Json.Serialization;
 using System.Text.Unicode;
 
 namespace Toystore.Core;
@@ -8,6 +9,7 @@ namespace Toystore.Core;
 /// The key of a value: 1 to 4096 bytes of any kind, compared and ordered bytewise. The bytes are not copied: the caller must not change
 /// them afterwards.
 /// </summary>
+[JsonConverter(typeof(KeyJsonConverter))]
 public readonly struct Key : IEquatable<Key>, IComparable<Key>
 {
     /// <summary>The longest key, in bytes.</summary>
