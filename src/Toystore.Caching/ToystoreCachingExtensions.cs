@@ -31,20 +31,7 @@ public static class ToystoreCachingExtensions
         Action<ToystoreCacheOptions>? configure = null
     )
     {
-        services
-            .ConfigureFrom<ToystoreCacheOptions>(ConfiguredOptions.Cache)
-            .AddOptions<ToystoreCacheOptions>()
-            .Configure(configure ?? (static _ => { }))
-            .Validate(
-                static options => options.InvalidationInterval > TimeSpan.Zero,
-                "InvalidationInterval must be longer than zero; 500 ms is usual."
-            )
-            .Validate(
-                static options =>
-                    options.Timeout is not { } timeout || (timeout >= TimeSpan.FromMilliseconds(1) && timeout <= TimeSpan.FromSeconds(60)),
-                "Timeout must be 1 ms to 60 s, or null for the cluster's default."
-            )
-            .ValidateOnStart();
+        AddOptions(services, configure);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(static provider => new ToystoreDistributedCache(
             provider.GetRequiredService<IToystore>(),
@@ -121,4 +108,21 @@ public static class ToystoreCachingExtensions
         ));
         return builder;
     }
+
+    /// <summary>Registers the options that all caches share.</summary>
+    internal static void AddOptions(IServiceCollection services, Action<ToystoreCacheOptions>? configure) =>
+        services
+            .ConfigureFrom<ToystoreCacheOptions>(ConfiguredOptions.Cache)
+            .AddOptions<ToystoreCacheOptions>()
+            .Configure(configure ?? (static _ => { }))
+            .Validate(
+                static options => options.InvalidationInterval > TimeSpan.Zero,
+                "InvalidationInterval must be longer than zero; 500 ms is usual."
+            )
+            .Validate(
+                static options =>
+                    options.Timeout is not { } timeout || (timeout >= TimeSpan.FromMilliseconds(1) && timeout <= TimeSpan.FromSeconds(60)),
+                "Timeout must be 1 ms to 60 s, or null for the cluster's default."
+            )
+            .ValidateOnStart();
 }

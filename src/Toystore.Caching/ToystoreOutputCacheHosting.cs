@@ -1,0 +1,27 @@
+using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Toystore.Caching;
+using Toystore.Caching.Output;
+
+#pragma warning disable IDE0130 // applications find these methods without a using directive
+namespace Microsoft.Extensions.DependencyInjection;
+
+#pragma warning restore IDE0130
+
+/// <summary>Registers the output cache.</summary>
+public static class ToystoreOutputCacheHosting
+{
+    /// <summary>
+    /// Registers ASP.NET Core's output caching with the cluster as its <see cref="IOutputCacheStore"/>, so that all instances share
+    /// responses and evictions. Call <c>AddOutputCache</c> as well to define policies.
+    /// </summary>
+    /// <remarks>The options are shared with <c>AddToystoreDistributedCache</c>.</remarks>
+    public static IServiceCollection AddToystoreOutputCache(this IServiceCollection services, Action<ToystoreCacheOptions>? configure = null)
+    {
+        ToystoreCachingExtensions.AddOptions(services, configure);
+        return services
+            .AddHttpContextAccessor()
+            .AddOutputCache()
+            .Replace(ServiceDescriptor.Singleton<IOutputCacheStore, ToystoreOutputCacheStore>());
+    }
+}
