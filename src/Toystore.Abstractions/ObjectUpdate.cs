@@ -52,13 +52,17 @@ internal sealed class ObjectUpdate<T>(
 
     /// <summary>Applies a change, and returns the object that was written; <c>default</c> after a delete.</summary>
     /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown.</exception>
-    public async ValueTask<T?> ApplyAsync(Func<T?, ObjectChange<T>> change, CancellationToken cancellationToken)
+    public ValueTask<T?> ApplyAsync(Func<T?, ObjectChange<T>> change, CancellationToken cancellationToken) =>
+        ApplyAsync(present => ValueTask.FromResult(change(present)), cancellationToken);
+
+    /// <inheritdoc cref="ApplyAsync(Func{T, ObjectChange{T}}, CancellationToken)"/>
+    public async ValueTask<T?> ApplyAsync(Func<T?, ValueTask<ObjectChange<T>>> change, CancellationToken cancellationToken)
     {
         var backoff = new ConflictBackoff(RetryFor, time, random);
         while (true)
         {
             var (values, context, hasQuorum) = await ReadAsync(cancellationToken);
-            var changed = change(_format.FromValues(key, values, merge));
+            var changed = await change(_format.FromValues(key, values, merge));
             if (changed.LeavesNoValue && values.Count == 0 && !hasQuorum)
             {
                 throw new ToystoreException(

@@ -104,4 +104,64 @@ public static partial class ToystoreExtensions
         Func<T, T, T>? merge = null,
         CancellationToken cancellationToken = default
     ) => new ObjectUpdate<T>(store, key, type, merge, null, null, TimeProvider.System).ApplyAsync(change, cancellationToken);
+
+    /// <summary>
+    /// Changes an object as <see cref="UpdateAsync{T}(IToystore, Key, Func{T, T}, Func{T, T, T}, CancellationToken)"/> does, with an
+    /// asynchronous function. The key is not locked while the function runs, so it is called again after a conflict.
+    /// </summary>
+    /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown
+    /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
+    [OverloadResolutionPriority(-2)]
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T> UpdateAsync<T>(
+        this IToystore store,
+        Key key,
+        Func<T?, Task<T>> change,
+        Func<T, T, T>? merge = null,
+        CancellationToken cancellationToken = default
+    ) => UpdateAsync(store, key, change, ObjectFormat.TypeOf<T>(store), merge, cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync{T}(IToystore, Key, Func{T, Task{T}}, Func{T, T, T}, CancellationToken)"/>
+    [OverloadResolutionPriority(-2)]
+    public static async ValueTask<T> UpdateAsync<T>(
+        this IToystore store,
+        Key key,
+        Func<T?, Task<T>> change,
+        JsonTypeInfo<T> type,
+        Func<T, T, T>? merge = null,
+        CancellationToken cancellationToken = default
+    ) => (await UpdateAsync(store, key, async present => ObjectChange.Set(await change(present)), type, merge, cancellationToken))!;
+
+    /// <summary>
+    /// Changes an object with an asynchronous function that may also set its expiry or delete it (<see cref="ObjectChange"/>). The
+    /// function is called again after a conflict. Returns <c>default</c> after a delete.
+    /// </summary>
+    /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown
+    /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
+    [OverloadResolutionPriority(-3)]
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T?> UpdateAsync<T>(
+        this IToystore store,
+        Key key,
+        Func<T?, Task<ObjectChange<T>>> change,
+        Func<T, T, T>? merge = null,
+        CancellationToken cancellationToken = default
+    ) => UpdateAsync(store, key, change, ObjectFormat.TypeOf<T>(store), merge, cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync{T}(IToystore, Key, Func{T, Task{ObjectChange{T}}}, Func{T, T, T}, CancellationToken)"/>
+    [OverloadResolutionPriority(-3)]
+    public static ValueTask<T?> UpdateAsync<T>(
+        this IToystore store,
+        Key key,
+        Func<T?, Task<ObjectChange<T>>> change,
+        JsonTypeInfo<T> type,
+        Func<T, T, T>? merge = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        new ObjectUpdate<T>(store, key, type, merge, null, null, TimeProvider.System).ApplyAsync(
+            async present => await change(present),
+            cancellationToken
+        );
 }

@@ -33,6 +33,37 @@ public sealed class ToystoreDictionary<T> : TypedCollection<T>
     public async ValueTask<bool> RemoveAsync(string field, CancellationToken cancellationToken = default) =>
         await NumberAsync("HDEL", [field], cancellationToken) == 1;
 
+    /// <summary>Returns the values of those fields that exist, with one command.</summary>
+    public async ValueTask<IReadOnlyDictionary<string, T>> GetManyAsync(
+        IEnumerable<string> fields,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(fields);
+        var names = fields.Distinct().ToList();
+        var replies = names.Count == 0 ? [] : ((CommandOutcome.Many)await RunAsync("HMGET", [.. names], cancellationToken)).Items;
+        return names
+            .Zip(replies)
+            .Where(static each => each.Second is CommandOutcome.Text)
+            .ToDictionary(static each => each.First, each => ObjectOf(each.Second)!);
+    }
+
+    /// <summary>Writes fields with one command. Returns the number of new fields.</summary>
+    public async ValueTask<long> SetManyAsync(IEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(values);
+        object[] arguments = [.. values.SelectMany(each => new[] { each.Key, BytesOf(each.Value) })];
+        return arguments.Length == 0 ? 0 : await NumberAsync("HSET", arguments, cancellationToken);
+    }
+
+    /// <summary>Removes fields with one command. Returns the number of those that existed.</summary>
+    public async ValueTask<long> RemoveManyAsync(IEnumerable<string> fields, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(fields);
+        object[] arguments = [.. fields];
+        return arguments.Length == 0 ? 0 : await NumberAsync("HDEL", arguments, cancellationToken);
+    }
+
     /// <summary>True if a field exists.</summary>
     public async ValueTask<bool> ContainsKeyAsync(string field, CancellationToken cancellationToken = default) =>
         await NumberAsync("HEXISTS", [field], cancellationToken) == 1;

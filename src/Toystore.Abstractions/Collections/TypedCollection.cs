@@ -47,7 +47,7 @@ public abstract class TypedCollection<T>
             return await NumberAsync("PERSIST", [], cancellationToken) == 1 || await CountAsync(cancellationToken) > 0;
         }
 
-        return await NumberAsync("PEXPIRE", [Math.Max(0, (long)Math.Ceiling(expiry.TotalMilliseconds))], cancellationToken) == 1;
+        return await _store.ExpireAsync(Key, expiry, cancellationToken);
     }
 
     /// <summary>Deletes the collection.</summary>
