@@ -1,0 +1,105 @@
+using System.Threading.RateLimiting;
+using Toystore.Core;
+
+namespace Toystore.RateLimiting;
+
+/// <summary>A rate limiter that shares its permits with all limiters of the same key, in any process. Safe to call from any thread.</summary>
+/// <remarks>
+/// Call <see cref="RateLimiter.AcquireAsync"/>, which asks the cluster and never queues. <see cref="RateLimiter.AttemptAcquire"/> must not
+/// block, so it always fails. The state is in the cluster, so disposing a limiter changes nothing.
+/// </remarks>
+public sealed class ToystoreRateLimiter : RateLimiter
+{
+    private static readonly TimeSpan RetryAfterFailure = TimeSpan.FromSeconds(1);
+
+    // A refusal is repeated without asking for up to this long, so that a flood of requests does not reach the cluster.
+    private static readonly TimeSpan RefusalAgeMax = TimeSpan.FromSeconds(1);
+
+    private readonly IToystore _store;
+    private readonly Key _key;
+    private readonly RateLimit _limit;
+    private readonly TimeProvider _time;
+
+    private volatile Refusal? _lastRefusal;
+    private long _lastUsed;
+    private long _available;
+    private long _acquired;
+    private long _refused;
+
+    /// <summary>Creates a limiter that counts under <paramref name="key"/>. The key expires whenever all permits are back.</summary>
+    public ToystoreRateLimiter(IToystore store, Key key, RateLimit limit)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(limit);
+        _store = store;
+        _key = key.Length > 0 ? key : throw new ArgumentException("A rate limiter needs a key.", nameof(key));
+        _limit = limit;
+        _time = IHasClock.Of(store);
+        _lastUsed = _time.GetTimestamp();
+        _available = limit.PermitLimit;
+    }
+
+    /// <summary>The time since the last request. A partitioned limiter may drop this one at any time without resetting the limit.</summary>
+    public override TimeSpan? IdleDuration => _time.GetElapsedTime(Volatile.Read(ref _lastUsed));
+
+    /// <summary>Called for each request that the cluster could not count.</summary>
+    internal Action<ToystoreException>? OnFailure { get; init; }
+
+    /// <summary>Returns this limiter's own counts, and the permits that were available when it last asked the cluster.</summary>
+    public override RateLimiterStatistics GetStatistics() =>
+        new()
+        {
+            CurrentAvailablePermits = Volatile.Read(ref _available),
+            TotalSuccessfulLeases = Volatile.Read(ref _acquired),
+            TotalFailedLeases = Volatile.Read(ref _refused),
+        };
+
+    /// <inheritdoc/>
+    protected override RateLimitLease AttemptAcquireCore(int permitCount) => ClusterLease.NotAttempted;
+
+    /// <inheritdoc/>
+    /// <exception cref="ToystoreException">The user lacks a right, the key holds something else, or the store runs no scripts.</exception>
+    protected override async ValueTask<RateLimitLease> AcquireAsyncCore(int permitCount, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(permitCount, _limit.PermitLimit);
+        Volatile.Write(ref _lastUsed, _time.GetTimestamp());
+        var lease = RepeatRefusal(permitCount) ?? await AskClusterAsync(permitCount, cancellationToken);
+        Interlocked.Increment(ref lease.IsAcquired ? ref _acquired : ref _refused);
+        return lease;
+    }
+
+    private ClusterLease? RepeatRefusal(int permits)
+    {
+        if (_lastRefusal is not { } refusal || refusal.Permits != permits)
+        {
+            return null;
+        }
+
+        var age = _time.GetElapsedTime(refusal.Timestamp);
+        return age < refusal.RetryAfter && age < RefusalAgeMax ? new(isAcquired: false) { RetryAfter = refusal.RetryAfter - age } : null;
+    }
+
+    private async ValueTask<ClusterLease> AskClusterAsync(int permits, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (available, retryAfter) = await TokenBucket.TakeAsync(_store, _key, _limit, permits, cancellationToken);
+            Volatile.Write(ref _available, available);
+            if (retryAfter is not { } wait)
+            {
+                return ClusterLease.Acquired;
+            }
+
+            _lastRefusal = new(permits, wait, _time.GetTimestamp());
+            return new(isAcquired: false) { RetryAfter = wait };
+        }
+        catch (ToystoreException failure) when (failure.Reason is not (ToystoreError.Invalid or ToystoreError.AccessDenied or ToystoreError.WrongType))
+        {
+            OnFailure?.Invoke(failure);
+            var isAllowed = _limit.AllowWithoutMajority;
+            return new(isAllowed) { Reason = failure.Message, RetryAfter = isAllowed ? null : RetryAfterFailure };
+        }
+    }
+
+    private sealed record Refusal(int Permits, TimeSpan RetryAfter, long Timestamp);
+}
