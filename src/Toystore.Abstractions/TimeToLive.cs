@@ -17,4 +17,8 @@ internal static class TimeToLive
         var now = IHasClock.Of(store).GetUtcNow();
         return expiry > TimeSpan.Zero && expiry < DateTimeOffset.MaxValue - now ? now + expiry : null;
     }
+
+    /// <summary>Returns a time to live in milliseconds, rounded up; 0 if it is over, and null if it never ends.</summary>
+    public static long? MillisecondsOf(IToystore store, TimeSpan? expiry) =>
+        EndOf(store, expiry) is null ? null : Math.Max(0, (long)Math.Ceiling(expiry!.Value.TotalMilliseconds));
 }

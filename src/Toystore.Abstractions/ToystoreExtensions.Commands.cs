@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 
 namespace Toystore;
@@ -19,20 +20,40 @@ public static partial class ToystoreExtensions
     )
     {
         var outcome = await store.ExecuteAsync(KeyCommand.Of("INCRBY", key, by), cancellationToken);
-        if (outcome is CommandOutcome.Invalid { Problem: "value is not an integer or out of range" } notANumber)
-        {
-            throw ToystoreException.Of(key, notANumber with { IsWrongType = true });
-        }
-
         if (outcome is not CommandOutcome.Invalid { IsNotOffered: true })
         {
-            return ((CommandOutcome.Number)Require(key, outcome)).Value;
+            return ((CommandOutcome.Number)RequireCounted(key, outcome)).Value;
         }
 
         var updated = await store.UpdateAsync(key, new Update.Add(by), LastWrite, cancellationToken);
         return updated is WriteOutcome.Done { Update.Value: { } sum }
             ? long.Parse(sum.Bytes.Span, CultureInfo.InvariantCulture)
             : throw ToystoreException.Of(key, updated);
+    }
+
+    /// <summary>
+    /// Adds to a counter, and gives it a time to live unless it has one, in one atomic operation. So the counter expires
+    /// <paramref name="expiry"/> after its first increment. Returns the sum.
+    /// </summary>
+    /// <inheritdoc cref="IncrementAsync(IToystore, Key, long, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static async ValueTask<long> IncrementAsync(
+        this IToystore store,
+        Key key,
+        long by,
+        TimeSpan expiry,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (TimeToLive.MillisecondsOf(store, expiry) is not { } milliseconds)
+        {
+            return await store.IncrementAsync(key, by, cancellationToken);
+        }
+
+        ToystoreCommand[] commands = [ToystoreCommand.Of("INCRBY", key, by), ToystoreCommand.Of("PEXPIRE", key, milliseconds, "NX")];
+        var outcome = await store.RunAsync(new CommandRequest(commands) { IsTransaction = true }, cancellationToken);
+        var replies = (CommandOutcome.Many)RequireCounted(key, outcome);
+        return ((CommandOutcome.Number)replies.Items[0]).Value;
     }
 
     /// <summary>Runs a command and returns its reply.</summary>
@@ -42,6 +63,11 @@ public static partial class ToystoreExtensions
         KeyCommand command,
         CancellationToken cancellationToken
     ) => Require(command.Key, await store.ExecuteAsync(command, cancellationToken));
+
+    private static CommandOutcome RequireCounted(Key key, CommandOutcome outcome) =>
+        outcome is CommandOutcome.Invalid invalid && invalid.Problem.Contains("value is not an integer", StringComparison.Ordinal)
+            ? throw ToystoreException.Of(key, invalid with { IsWrongType = true })
+            : Require(key, outcome);
 
     private static CommandOutcome Require(Key key, CommandOutcome outcome) =>
         outcome.AsFailure() is null ? outcome : throw ToystoreException.Of(key, outcome);

@@ -32,16 +32,13 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken = default
     )
     {
-        if (TimeToLive.EndOf(store, expiry) is not null)
+        if (TimeToLive.MillisecondsOf(store, expiry) is { } milliseconds)
         {
-            var expire = KeyCommand.Of("PEXPIRE", key, MillisecondsOf(expiry));
-            return await store.ReplyAsync(expire, cancellationToken) is CommandOutcome.Number(1);
+            return await store.ReplyAsync(KeyCommand.Of("PEXPIRE", key, milliseconds), cancellationToken) is CommandOutcome.Number(1);
         }
 
         // PERSIST also answers 0 for a key that had no expiry.
         return await store.ReplyAsync(KeyCommand.Of("PERSIST", key), cancellationToken) is CommandOutcome.Number(1)
             || await store.GetTimeToLiveAsync(key, cancellationToken) == Timeout.InfiniteTimeSpan;
     }
-
-    private static long MillisecondsOf(TimeSpan expiry) => Math.Max(0, (long)Math.Ceiling(expiry.TotalMilliseconds));
 }
