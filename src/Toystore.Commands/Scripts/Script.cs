@@ -16,7 +16,9 @@ internal sealed record Script(string Digest, LuaFunction Main, bool? DeclaresWri
 
     // The cache is emptied when its sources, with some room for each entry, reach this size. Their trees are some 20 times as large.
     private const int CachedBytesMax = 2 << 20;
-    private const int EntryBytes = 128;
+
+    // This also limits the cache to 2,048 scripts. Programs that put their arguments into the source never run one twice.
+    private const int EntryBytes = 1024;
 
     // The nodes of a process share this cache, which is harmless: it only saves the time of a function that depends on nothing else.
     private static readonly ConcurrentDictionary<LuaString, Script> Cache = new();
