@@ -93,6 +93,14 @@ groups:
           summary: "Slot leaders have kept changing for half an hour, {{ $value | humanize }} times per second. Look for a node that hangs at times, or for members that cannot reach each other."
           runbook: docs/protocols/atomic.md#who-leads
 
+      - alert: ToystoreClockSkew
+        expr: abs(toystore_clock_skew_seconds) > 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.service_instance_id }} is {{ $value | humanizeDuration }} off. Check NTP on its machine. Locks can end that much early, and beyond 10 s the node stops leading."
+          runbook: docs/protocols/clocks.md#limits
+
       - alert: ToystoreCacheTooLarge
         expr: max by (job, toystore_cache) (toystore_eviction_size_bytes / toystore_eviction_limit_bytes) > 1.2
         for: 15m

@@ -272,6 +272,25 @@ public sealed record NodeStatus(
     /// <summary>The number of open connections to the node's HTTP port; null if the node does not count them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? HttpClients { get; init; }
+
+    /// <summary>The node's clock; null if the node does not report it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ClockStatus? Clock { get; init; }
+}
+
+/// <summary>A node's system clock, compared with those of the other members.</summary>
+/// <param name="SystemTime">The reading of the clock.</param>
+/// <param name="SkewSeconds">The time by which it is ahead of the majority, in seconds; negative if it is behind.</param>
+public sealed record ClockStatus(DateTimeOffset SystemTime, double SkewSeconds)
+{
+    /// <summary>True if the time that the node uses has agreed with a majority since the node started.</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>True if the skew is too large, so that the node uses the majority's time and leaves leading to other nodes.</summary>
+    public bool IsCorrected { get; init; }
+
+    /// <summary>True if clocks differ too much, and no majority says which is right. The skew is then the largest difference.</summary>
+    public bool IsDisputed { get; init; }
 }
 
 /// <summary>A node's report on itself as a member, and its opinion of the others.</summary>

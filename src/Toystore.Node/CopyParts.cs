@@ -23,7 +23,10 @@ internal sealed class CopyParts
         _cluster = basis.Cluster;
         var siblings = new SiblingLimits(options.SiblingsWarn, options.SiblingsMax, Math.Min(4 * options.ValueBytesMax, SiblingsBytesMax));
         Mint = new DotMint(basis.Self, seams.Time, basis.Random, options.ClockSkewMax, seams.Log);
-        Marks = new Marks(seams.Store, Mint, basis.Random, setup.Topology.Members.Length, seams.Healing.Margin, seams.Time, seams.Log);
+        Marks = new Marks(seams.Store, Mint, basis.Random, setup.Topology.Members.Length, seams.Healing.Margin, seams.Time, seams.Log)
+        {
+            ClockCorrection = () => basis.Clock.Read().Trust.Correction,
+        };
         Untidy = new UntidySlots(basis.IsLastWriteWins);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log);
         Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks };

@@ -14,7 +14,7 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
     private readonly StartingStore _starting = new(node, options.Value.Timeout, time);
 
     /// <inheritdoc/>
-    public TimeProvider Clock => time;
+    public TimeProvider Clock => node.Clock;
 
     private IToystore Store => node.IsStarting ? _starting : node;
 

@@ -8,7 +8,7 @@ namespace Toystore.Node;
 /// <summary>
 /// The basis of every part of a node: its setup, its seams to the outside world, the topology that it uses, and its timers.
 /// </summary>
-internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSeams seams)
+internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSeams seams, ClusterClock clock)
 {
     public NodeSetup Setup => setup;
 
@@ -17,6 +17,8 @@ internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSe
     public ToystoreOptions Options => options;
 
     public NodeSeams Seams => seams;
+
+    public ClusterClock Clock => clock;
 
     /// <summary>The present topology, and the way to a newer one.</summary>
     public CurrentCluster Cluster { get; } = new(new ClusterSnapshot(setup.Self, setup.Topology, setup.Ring));

@@ -39,14 +39,17 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly OperatorParts _operators;
     private readonly PeerService _service;
     private readonly RollbackGate _rollbackGate;
+    private readonly ClockMonitor _clockMonitor;
     private readonly CancellationTokenSource _stopping = new();
     private Task _loading = Task.CompletedTask;
     private MoveDriver? _driver;
 
     public NodeEngine(NodeSetup setup, ToystoreOptions options, NodeSeams seams)
     {
+        Clock = seams.Clock ?? new ClusterClock(seams.Time, options.ClockSkewMax);
+        seams = seams with { Time = Clock };
         _seams = seams;
-        _basis = new NodeBasis(setup, options, seams);
+        _basis = new NodeBasis(setup, options, seams, Clock);
         _copies = new CopyParts(_basis);
         var links = seams.Network.Peers;
         Membership = seams.Gossip is { } gossip ? MembershipOver(gossip, links) : null;
@@ -54,6 +57,13 @@ internal sealed class NodeEngine : IAsyncDisposable
         Peers = _rollbackGate.Around(Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf));
         _requests = new RequestParts(_basis, _copies, Peers, () => Introductions.IsInDoubt);
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
+        _clockMonitor = new ClockMonitor(Clock, _basis.Cluster, links, seams.ClockInterval, seams.Log);
+        if (seams.Meter is { } meter)
+        {
+            _clockMonitor.Publish(meter);
+        }
+
+        Introductions.HearClock = _clockMonitor.HearAsync;
         Introductions.ServedFromOlder = _rollbackGate.NoteRollback;
         Known.IsInDoubt = () => Introductions.IsInDoubt;
         var others = new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time);
@@ -87,6 +97,9 @@ internal sealed class NodeEngine : IAsyncDisposable
             Membership
         );
     }
+
+    /// <inheritdoc cref="ClusterClock"/>
+    public ClusterClock Clock { get; }
 
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store { get; }
@@ -185,6 +198,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private IEnumerable<IBackgroundJob> Jobs =>
         new IBackgroundJob?[]
         {
+            _clockMonitor,
             _copies.Trees,
             _healing.Sweeper,
             _jobs.Cache,

@@ -64,6 +64,12 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The intervals at which the node looks for a topology, and for a newer one.</summary>
     public TopologyTiming Topology { get; init; } = new();
 
+    /// <summary>The checked form of <see cref="Time"/>, if endpoints share it; null for the engine to make its own.</summary>
+    public ClusterClock? Clock { get; init; }
+
+    /// <summary>The time between regular comparisons of clocks; null for none. A clock in doubt is compared in any case.</summary>
+    public TimeSpan? ClockInterval { get; init; }
+
     /// <summary>The id of the disk, which its acceptor has drawn; null for a node without one.</summary>
     public DiskId? Disk { get; init; }
 

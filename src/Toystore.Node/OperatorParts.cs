@@ -108,6 +108,7 @@ internal sealed class OperatorParts
             RedisClients = clients?.Redis,
             HttpClients = clients?.Http,
             Settings = _settings,
+            Clock = ClockMonitor.StatusOf(_basis.Clock),
             PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),
             Hints = !hints.IsLoaded

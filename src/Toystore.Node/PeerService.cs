@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
@@ -112,7 +113,8 @@ internal sealed partial class PeerService(
             return new ValueTask<PeerReply>(SendAway(snapshot, call.From));
         }
 
-        if (!healing.Introductions.MayServe && call.Request is not (PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom))
+        var mayServe = healing.Introductions.MayServe && basis.Clock.State != ClockState.Checking;
+        if (!mayServe && call.Request is not (PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom))
         {
             return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
         }

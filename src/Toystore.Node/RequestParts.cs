@@ -33,7 +33,8 @@ internal sealed class RequestParts
         )
         {
             Leaders = leaders,
-            Fitness = new LeaderFitness(seams.Store, leaders, seams.Time),
+            Clock = basis.Clock,
+            Fitness = new LeaderFitness(seams.Store, leaders, basis.Cluster, basis.Clock),
             Foreground = basis.Foreground,
             Observer = new RequestObserver(basis.Self, basis.Counters, basis.Foreground, metrics, seams.Time),
             Random = basis.Random,

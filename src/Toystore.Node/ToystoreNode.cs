@@ -78,6 +78,7 @@ public sealed partial class ToystoreNode
     {
         _options = options.Value;
         _time = time;
+        Clock = new ClusterClock(time, _options.ClockSkewMax);
         _events = new RecentEvents(time);
         _loggers = new RememberingLoggers(loggers, _events);
         _logger = _loggers.CreateLogger<ToystoreNode>();
@@ -89,7 +90,7 @@ public sealed partial class ToystoreNode
         Backup = new BackupParts(
             () => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null,
             () => Problem ?? "The node is starting.",
-            time
+            Clock
         );
     }
 
@@ -111,7 +112,10 @@ public sealed partial class ToystoreNode
                 };
 
     /// <inheritdoc/>
-    TimeProvider IHasClock.Clock => _time;
+    TimeProvider IHasClock.Clock => Clock;
+
+    /// <inheritdoc cref="ClusterClock"/>
+    internal ClusterClock Clock { get; }
 
     /// <inheritdoc/>
     public bool IsGone => _node?.Departure is not null;
@@ -285,6 +289,8 @@ public sealed partial class ToystoreNode
             new NodeSeams(store, network, _time, seed, _logger)
             {
                 Meter = meter,
+                Clock = Clock,
+                ClockInterval = ClockMonitor.UsualInterval,
                 Heap = new ProcessHeap(),
                 RunAside = OwnThread.RunAsync,
                 ThreadsAside = Math.Max(2, Environment.ProcessorCount / 2),

@@ -23,6 +23,10 @@ internal static class DoorServices
             TrustsAll = trustsClients,
         };
 
+    /// <summary>Returns the clock for expiries: that of the node, if there is one, since the system clock may be wrong.</summary>
+    public static TimeProvider ClockForDoors(this IServiceProvider services) =>
+        services.GetService<ToystoreNode>()?.Clock ?? services.GetService<TimeProvider>() ?? TimeProvider.System;
+
     /// <summary>Returns the store for doors, with a limit of its own on the large values that are under way at a time.</summary>
     public static SpacedValues SpacedStore(this IServiceProvider services)
     {

@@ -171,9 +171,9 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
             );
         }
 
-        if (parts.IsInDoubt())
+        if (parts.Doubt is { } doubt)
         {
-            throw new BackupException(Router.InDoubt) { IsTransient = true };
+            throw new BackupException(doubt) { IsTransient = true };
         }
     }
 }

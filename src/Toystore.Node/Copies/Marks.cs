@@ -41,6 +41,9 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// <summary>The time by which marks stay behind clocks.</summary>
     public TimeSpan Margin => margin;
 
+    /// <summary>Returns the time by which this node has advanced its system clock to follow the majority.</summary>
+    public Func<TimeSpan> ClockCorrection { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>The current mark. New writes at or below it are refused.</summary>
     public HybridTime Mark => new(Volatile.Read(ref _mark));
 
@@ -131,7 +134,13 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// Raises the mark towards a goal, on the disk and for all writes, but no further than this node's own clock allows. Returns false if
     /// the disk did not store it.
     /// </summary>
-    public ValueTask<bool> RaiseTowardsAsync(HybridTime goal) => RaiseAsync(FloorRounds.MarkFor(goal, mint.Reading, margin, Mark));
+    public ValueTask<bool> RaiseTowardsAsync(HybridTime goal)
+    {
+        // A majority may be wrong too, and purging cannot be undone. So the slowest system clock still limits the floors.
+        var correction = ClockCorrection();
+        var clock = correction > TimeSpan.Zero ? HybridTime.At(mint.Now + -correction) : mint.Reading;
+        return RaiseAsync(FloorRounds.MarkFor(goal, clock, margin, Mark));
+    }
 
     /// <summary>
     /// Raises the mark to at least this reading. When it returns true, no new write at or below the mark is on its way to the store any

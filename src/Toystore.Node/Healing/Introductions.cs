@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 
 namespace Toystore.Node.Healing;
@@ -66,6 +67,9 @@ internal sealed class Introductions(
     /// </summary>
     public Func<string, ValueTask<bool>> FoundOlder { get; set; } = static _ => new ValueTask<bool>(true);
 
+    /// <summary>Called with the clock in each greeting, which counts only when the returned task has completed.</summary>
+    public Func<NodeId, HybridTime, Task> HearClock { get; set; } = static (_, _) => Task.CompletedTask;
+
     /// <summary>Called when the disk turns out to be an older copy after this node has begun to serve from it.</summary>
     public Action ServedFromOlder { get; set; } = static () => { };
 
@@ -123,6 +127,7 @@ internal sealed class Introductions(
             return RoundsAnswer.Void.Instance;
         }
 
+        await HearClock(from, hello.Clock);
         var memory = await met.MeetAsync(from, hello.Disk);
         Count(from, hello.Disk);
         await marks.HearAsync(from, hello.IsTold, hello.Mark, hello.Clock);
@@ -133,6 +138,7 @@ internal sealed class Introductions(
     /// <summary>Handles another member's answer to this node's greeting.</summary>
     public async ValueTask HearAsync(NodeId from, RoundsAnswer.Marked answer)
     {
+        await HearClock(from, answer.Clock);
         await met.MeetAsync(from, answer.Disk);
         Count(from, answer.Disk);
         if (answer.Memory == default || await CompareAsync(from, answer.Memory))

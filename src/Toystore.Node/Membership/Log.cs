@@ -127,4 +127,14 @@ internal static partial class Log
         "The configured cluster keys have changed: {Configured} now replace {Kept}, which were set at run time"
     )]
     public static partial void KeysConfiguredAnew(this ILogger logger, string configured, string kept);
+
+    [LoggerMessage(
+        2800,
+        LogLevel.Warning,
+        "This node's clock is off by {Seconds} s. The node uses the time of the majority, and leaves leading to other nodes. Check NTP on this machine"
+    )]
+    public static partial void ClockIsWrong(this ILogger logger, double seconds);
+
+    [LoggerMessage(2801, LogLevel.Information, "This node's clock agrees with the majority again")]
+    public static partial void ClockIsRight(this ILogger logger);
 }

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Clocks;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
@@ -61,6 +62,15 @@ internal sealed record CoordinationParts(
 
     /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
+
+    /// <summary>The clock behind <see cref="Time"/>.</summary>
+    public required ClusterClock Clock { get; init; }
+
+    /// <summary>The reason why this node answers no requests of clients now; null if it does.</summary>
+    public string? Doubt =>
+        IsInDoubt() ? Router.InDoubt
+        : Clock.State == ClockState.Checking ? ClusterClock.Checking
+        : null;
 
     /// <summary>The action that tells the marked caches of a key that a job uses without naming it.</summary>
     public Action<Key> NoteCacheUse { get; set; } = static _ => { };

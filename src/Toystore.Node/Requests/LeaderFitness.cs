@@ -1,18 +1,21 @@
+using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Decides whether this node can do the work of a leader or of the hub. It cannot while its disk refuses writes, or while it is cut off
-/// from owners that other members reach (<see cref="Detours"/>). It then refuses requests, so that their senders ask the next node, and
-/// yields its slots to that node. Safe to call from any thread.
+/// Decides whether this node can do the work of a leader or of the hub. It cannot while its disk refuses writes, its clock is wrong,
+/// or it is cut off from owners that other members reach (<see cref="Detours"/>). It then refuses requests, so that their senders ask the
+/// next node, and yields its slots to that node. Safe to call from any thread.
 /// </summary>
 /// <remarks>
 /// Senders remember no refusal. That costs them a round trip for each batch, but they always agree on who leads.
 /// </remarks>
-internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, TimeProvider time)
+internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCluster cluster, ClusterClock time)
 {
     /// <summary>The refusal of a node that could try, and will if no other can. Its text is part of the peer protocol.</summary>
     public static readonly PeerReply.Refused Resigned = new(StoreWrite.Overloaded, "The node has given up leading the key's slot.");
@@ -33,7 +36,11 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, TimeProvi
     public bool IsHubOfLastResort => time.GetTimestamp() < Volatile.Read(ref _lastResortEnd);
 
     /// <summary>True if this node can lead a slot now.</summary>
-    public bool CanLead(Slot slot) => !IsInTrouble() || (store.Writable == StoreWrite.Done && !IsCutOff(slot));
+    public bool CanLead(Slot slot) => !IsInTrouble() || (store.Writable == StoreWrite.Done && !HasResigned(slot));
+
+    /// <summary>True if this node leaves a slot to its other owners, whatever the state of its disk.</summary>
+    public bool HasResigned(Slot slot) =>
+        IsCutOff(slot) || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && cluster.Now.Ring.Owners(slot).Length > 1);
 
     /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
     public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;
@@ -65,14 +72,14 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, TimeProvi
     /// <remarks>A full node runs one without a value, which may be a removal. If it needs space, the other owners vote for it.</remarks>
     public WriteOutcome.NotDone? RefusalOfWrite(Slot slot, Value? value)
     {
-        var refused = CanLead(slot) ? null : RefusalOfDisk(mayBeFull: value is null) ?? (IsCutOff(slot) ? Resigned : null);
+        var refused = CanLead(slot) ? null : RefusalOfDisk(mayBeFull: value is null) ?? (HasResigned(slot) ? Resigned : null);
         return refused is null ? null : LeaderSearch.OutcomeOf(refused);
     }
 
     // Trouble also starts the probation anew.
     private bool IsInTrouble()
     {
-        if (store.Writable == StoreWrite.Done && leaders.Detours is null)
+        if (store.Writable == StoreWrite.Done && leaders.Detours is null && time.State != ClockState.Distrusted)
         {
             return false;
         }

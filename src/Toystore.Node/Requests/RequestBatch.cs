@@ -430,7 +430,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         if (_cluster is null)
         {
-            if (parts.IsInDoubt())
+            if (parts.Doubt is not null)
             {
                 return false;
             }

@@ -61,11 +61,11 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
             var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
             var outcome =
-                IsInDoubt
-                    ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, InDoubt) { IsTransient = true }
+                parts.Doubt is { } doubt
+                    ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
                 : options.IsOrdered ? await ReadInOrderAsync(parts.Cluster.Now, key, options, deadline, cancellationToken)
                 : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
-            if (acceptsStale && outcome is ReadOutcome.Unavailable && !IsInDoubt && (!options.IsOrdered || MayFallBack(key, outcome)))
+            if (acceptsStale && outcome is ReadOutcome.Unavailable && parts.Doubt is null && (!options.IsOrdered || MayFallBack(key, outcome)))
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;
@@ -131,8 +131,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
         try
         {
-            var outcome = IsInDoubt
-                ? new ListOutcome.Unavailable(InDoubt) { IsTransient = true }
+            var outcome = parts.Doubt is { } doubt
+                ? new ListOutcome.Unavailable(doubt) { IsTransient = true }
                 : await lister.ListAsync(
                     parts.Cluster.Now,
                     options,
@@ -209,7 +209,9 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
-            var outcome = IsInDoubt ? Refusals.Transient(InDoubt) : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
+            var outcome = parts.Doubt is { } doubt
+                ? Refusals.Transient(doubt)
+                : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
             while (outcome is null)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
@@ -237,8 +239,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             Leave();
         }
     }
-
-    private bool IsInDoubt => parts.IsInDoubt();
 
     private string? ProblemOfOrder(ListOptions options) =>
         options.Order != ListOrder.Store && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing

@@ -103,6 +103,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         var attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
         while (true)
         {
+            if (opened.ClockShifts != Parts.Coordination.Clock.Shifts)
+            {
+                return JobOutcome.NextRound; // the round's time was wrong
+            }
+
             var canBeVoted = opened.Certainty == Certainty.Strict && authority.MayRunAtomic(request);
             if (!canBeVoted && Fallbacks.MustBeVoted(request, job))
             {

@@ -45,6 +45,6 @@ internal sealed partial class Leader
         // release: if all disks are full, they would find no last resort.
         var isForHub = batch.Role == LeaderRole.Borrower || _queues.IsBorrowed(slot);
         var movesReads = _coordination.Cluster.Now.Topology.Level.Number > ClusterLevel.OfBallots;
-        return isForHub || Fitness.IsCutOff(slot) || (movesReads && !Fitness.CanLead(slot)) ? LeaderFitness.Resigned : null;
+        return isForHub || Fitness.HasResigned(slot) || (movesReads && !Fitness.CanLead(slot)) ? LeaderFitness.Resigned : null;
     }
 }

@@ -49,6 +49,9 @@ internal sealed class OpenedKeys(
     /// <summary>True if the round has loaded a collection or won a ballot, so that the next one would get further.</summary>
     public bool HasLoaded { get; private set; }
 
+    /// <summary>The shifts of the node's clock when the round took its time.</summary>
+    public int ClockShifts { get; } = authority.Parts.Coordination.Clock.Shifts;
+
     private LeaderParts Parts => authority.Parts;
 
     private TimeProvider Time => Parts.Coordination.Time;

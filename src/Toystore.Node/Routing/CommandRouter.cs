@@ -141,7 +141,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     private Reply.Error? Problem(Job job) =>
         Level < ClusterLevel.OfCollections ? Errors.NeedsLevel("collections, transactions and scripts", ClusterLevel.OfCollections, Level)
         : Level < job.Level ? Errors.NeedsRedis8(Level)
-        : parts.IsInDoubt() ? Errors.Of(ErrorCause.Transient, Router.InDoubt)
+        : parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt)
         : null;
 
     private RequestObserver.Request Begin(Job job, string? name)

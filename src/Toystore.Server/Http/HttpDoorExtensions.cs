@@ -31,7 +31,7 @@ public static class HttpDoorExtensions
         {
             Timeout = services.GetRequiredService<IOptions<ToystoreOptions>>().Value.Timeout,
         };
-        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = services.ClockForDoors();
         var door = new HttpDoor(
             services.StoreForDoors(),
             ClusterServices.Of(services),

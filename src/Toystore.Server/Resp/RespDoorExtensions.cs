@@ -39,7 +39,7 @@ public static class RespDoorExtensions
     {
         ArgumentNullException.ThrowIfNull(server);
         var services = server.ApplicationServices;
-        var (time, loggers) = (services.GetService<TimeProvider>() ?? TimeProvider.System, services.GetRequiredService<ILoggerFactory>());
+        var (time, loggers) = (services.ClockForDoors(), services.GetRequiredService<ILoggerFactory>());
         var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options));
         if (options?.SentinelName is null)
         {
@@ -82,7 +82,7 @@ public static class RespDoorExtensions
             options
                 ?? services.GetService<RespDoorOptions>()
                 ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value),
-            services.GetService<TimeProvider>() ?? TimeProvider.System,
+            services.ClockForDoors(),
             services.GetRequiredService<ILoggerFactory>().CreateLogger<RespDoor>(),
             services.GetService<ToystoreNode>()
         );

@@ -106,7 +106,7 @@ internal sealed class FaultDriver
                 );
                 break;
             case FaultKind.ClockJump:
-                var jump = TimeSpan.FromSeconds(6 * ((2 * fault.Severity) - 1));
+                var jump = TimeSpan.FromSeconds(_world.Shape.JumpMax.TotalSeconds * ((2 * fault.Severity) - 1));
                 Jump(node, jump);
                 await LastAsync(fault);
                 Jump(node, -jump);

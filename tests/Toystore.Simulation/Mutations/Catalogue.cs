@@ -38,6 +38,7 @@ internal static class Catalogue
             OrderMutations.All,
             PipelineMutations.All,
             WatchMutations.All,
+            ClockMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -91,6 +91,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         var shopping = Task.WhenAll(
             ShopAsync(workload.Until),
             BankAsync(workload.Until),
+            LockAsync(workload.Until),
             _ordered?.RunAsync(workload.Until) ?? Task.CompletedTask
         );
         await working;
@@ -158,6 +159,13 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
                     .Select(client => new BankClient(world, plan, $"b{client}", world.For($"banker {client}")).RunAsync(until))
             )
             : Task.CompletedTask;
+
+    private Task LockAsync(long until) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, world.Shape.HasWrongClock ? 3 : 0)
+                .Select(client => new LockClient(world, $"l{client}", world.For($"locker {client}")).RunAsync(until))
+        );
 
     private async Task SampleAsync()
     {

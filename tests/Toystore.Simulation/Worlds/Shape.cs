@@ -109,6 +109,9 @@ internal sealed record Shape
     /// <summary>From this seed on faults hit single races between rounds and plain requests.</summary>
     public const ulong FirstRacing = 32_000_000;
 
+    /// <summary>From this seed on one node's clock jumps far beyond the allowed skew.</summary>
+    public const ulong FirstWithWrongClock = 33_000_000;
+
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
@@ -253,6 +256,12 @@ internal sealed record Shape
     /// <summary>How far wall clocks may be off.</summary>
     public TimeSpan SkewMax { get; init; }
 
+    /// <summary>The largest jump of a wall clock, in either direction.</summary>
+    public TimeSpan JumpMax { get; init; } = TimeSpan.FromSeconds(6);
+
+    /// <summary>True if clients take locks, and nodes compare their clocks regularly.</summary>
+    public bool HasWrongClock { get; init; }
+
     /// <summary>How wrong the rate of a clock may be: 0.01 is a second in 100.</summary>
     public double DriftMax { get; init; }
 
@@ -332,6 +341,11 @@ internal sealed record Shape
         if (shape.BatchesSingleWrites)
         {
             shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
+        }
+
+        if (seed >= FirstWithWrongClock)
+        {
+            return Themes.WrongClock(shape, Chance.For(seed, "wrong clock"), seed);
         }
 
         if (seed >= FirstRacing)

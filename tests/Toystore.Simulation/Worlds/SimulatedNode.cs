@@ -3,6 +3,7 @@ using Toystore.Core.Healing;
 using Toystore.Node;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -145,6 +146,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             FillNonce = chance.Fork("nonces").NextBytes,
                             Healing = world.Shape.Healing,
                             Moves = world.Shape.Moves,
+                            ClockInterval = world.Shape.HasWrongClock ? ClockMonitor.UsualInterval : null,
                             CollectionCacheBytes = world.Shape.CollectionCacheBytes,
                             Packing = world.Shape.Packing,
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,

@@ -200,7 +200,7 @@ internal sealed class World : IClusterUnderTest
 
     public bool HadUndetectableRollBack => Nodes.Exists(static node => node.HadUndetectableRollBack);
 
-    public DateTimeOffset WallClock(int node) => Nodes[node].Clock.GetUtcNow();
+    public DateTimeOffset WallClock(int node) => Nodes[node].Engine?.Clock.GetUtcNow() ?? Nodes[node].Clock.GetUtcNow();
 
     public ReadOnlyMemory<byte> OnDisk(int node, StoreKey key, bool synced) =>
         synced ? Nodes[node].Disk.Synced(key) : Nodes[node].Disk.Visible(key);

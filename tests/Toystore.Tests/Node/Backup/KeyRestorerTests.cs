@@ -179,7 +179,7 @@ public sealed class KeyRestorerTests
 
     [Fact]
     public void A_write_below_the_marks_of_the_owners_is_made_again_above_them() =>
-        TestCluster.Run(Three with { Members = 4 }, async cluster =>
+        TestCluster.Run(Three with { Members = 4, Set = static options => options.ClockSkewMax = TimeSpan.FromHours(1) }, async cluster =>
         {
             var owners = cluster.OwnersOf(Cart);
             var other = Enumerable.Range(0, 4).Except(owners).Single();

@@ -63,7 +63,6 @@ public sealed partial class PlainOrderTests
             {
                 foreach (var node in cluster.Nodes[..2])
                 {
-                    node.Clock.Ahead = TimeSpan.FromHours(2);
                     await node.Engine.Marks.RaiseAsync(HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow().AddHours(1))));
                 }
 

@@ -117,6 +117,7 @@ public sealed class ReceiptTests
         Run(
             async (cluster, list) =>
             {
+                cluster.Nodes[4].Engine.Clock.Judge(static trust => trust with { Limit = TimeSpan.FromHours(1) });
                 cluster.Nodes[4].Clock.Ahead = TimeSpan.FromMinutes(-6);
                 Assert.Equal(["a", "b"], [await cluster.AskAsync(4, $"lpop {list}"), await cluster.AskAsync(4, $"lpop {list}")]);
             }

@@ -1,0 +1,208 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Toystore.Core;
+using Toystore.Core.Clocks;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Membership;
+
+/// <summary>Asks the other members for their clocks, and has this node's clock judged by them (docs/protocols/clocks.md).</summary>
+internal sealed class ClockMonitor : IBackgroundJob
+{
+    /// <summary>The time between two comparisons of a trusted clock, for each ten members.</summary>
+    public static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan IntervalInDoubt = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ClusterClock _clock;
+    private readonly CurrentCluster _cluster;
+    private readonly IPeers _peers;
+    private readonly TimeSpan? _interval;
+    private readonly ILogger _log;
+    private readonly ITimer _afterJump;
+    private readonly ITimer _next;
+    private readonly Lock _lock = new(); // guards _next, the fields below, and the answers of a comparison
+    private readonly HashSet<NodeId> _agreeing = []; // by their greetings
+    private readonly HashSet<NodeId> _compared = [];
+    private readonly HashSet<NodeId> _older = []; // their release reports no clock
+    private bool _hasWarned;
+    private volatile bool _isStopped;
+
+    /// <summary>Creates a monitor. <paramref name="interval"/>: null to compare only a clock that is in doubt.</summary>
+    public ClockMonitor(ClusterClock clock, CurrentCluster cluster, IPeers peers, TimeSpan? interval, ILogger log)
+    {
+        (_clock, _cluster, _peers, _interval, _log) = (clock, cluster, peers, interval, log);
+        _afterJump = NewTimer();
+        _next = NewTimer();
+        clock.Jumped = () => _afterJump.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        clock.Members = () => _isStopped ? 1 : Members;
+
+        ITimer NewTimer() => clock.CreateTimer(state => _ = CompareAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    private int Members => _cluster.Now.Topology.Members.Length;
+
+    /// <summary>Returns a node's report on its clock.</summary>
+    public static ClockStatus StatusOf(ClusterClock clock)
+    {
+        var (systemTime, trust) = clock.Read();
+        var isDisputed = trust.Dispute != TimeSpan.Zero && trust.Correction == TimeSpan.Zero;
+        return new ClockStatus(systemTime, (isDisputed ? trust.Dispute : trust.Skew).TotalSeconds)
+        {
+            IsConfirmed = trust.IsConfirmed,
+            IsCorrected = trust.Correction != TimeSpan.Zero,
+            IsDisputed = isDisputed,
+        };
+    }
+
+    /// <summary>Publishes the metric of the skew.</summary>
+    public void Publish(Meter meter) =>
+        meter.CreateObservableGauge(
+            "toystore.clock.skew",
+            () => StatusOf(_clock).SkewSeconds,
+            "s",
+            "Time by which the system clock is ahead of the majority of the members; negative if it is behind."
+        );
+
+    /// <inheritdoc/>
+    public void Start()
+    {
+        lock (_lock)
+        {
+            Schedule(_clock.Read().Trust);
+        }
+    }
+
+    /// <summary>Takes the clock reading in a member's greeting. If that raises a doubt, completes after the comparison.</summary>
+    /// <remarks>The reading is of a hybrid clock, and of unknown age, so it cannot prove that a clock is wrong.</remarks>
+    public Task HearAsync(NodeId from, HybridTime reading)
+    {
+        lock (_lock)
+        {
+            var (systemTime, trust) = _clock.Read();
+            if (trust.IsConfirmed)
+            {
+                return Task.CompletedTask;
+            }
+
+            if ((UnixTime.From(systemTime) - reading.Physical).Duration() <= trust.Limit)
+            {
+                _agreeing.Add(from);
+                _clock.Judge(now => now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now);
+                return Task.CompletedTask;
+            }
+
+            if (_compared.Contains(from))
+            {
+                return Task.CompletedTask;
+            }
+
+            _clock.Judge(static now => now.InDoubt());
+        }
+
+        return CompareAsync();
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _isStopped = true;
+            _afterJump.Dispose();
+            _next.Dispose();
+        }
+
+        return default;
+    }
+
+    private async Task CompareAsync()
+    {
+        List<Answer> answers = [];
+        var others = _cluster.Now.Topology.Members.ToArray().Where(member => member.Id != _cluster.Now.Self);
+        await Task.WhenAll(others.Select(member => AskAsync(member.Id, answers)));
+        lock (_lock)
+        {
+            if (_isStopped)
+            {
+                return;
+            }
+
+            var trust = _clock.Judge(now => now.After(answers.ConvertAll(SampleOf), CountVoters()));
+            _compared.UnionWith(answers.Select(static answer => answer.From));
+            _compared.UnionWith(_older);
+            Announce(trust);
+            Schedule(trust);
+        }
+    }
+
+    private async Task AskAsync(NodeId member, List<Answer> answers)
+    {
+        var sent = _clock.GetTimestamp();
+        var deadline = Deadline.After(AnswerTimeout, _clock);
+        var reply = await _peers.CallAsync(member, _cluster.Now.Epoch, PeerRequest.HowAreYou.Instance, deadline, CancellationToken.None);
+        var arrived = _clock.GetTimestamp();
+
+        // After a pause of this process, an answer would agree with any clock.
+        if (reply is not PeerReply.Status(var node) || _clock.GetElapsedTime(sent, arrived) > AnswerTimeout)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (node.Clock is { } theirs)
+            {
+                _older.Remove(member);
+                answers.Add(new Answer(member, theirs, sent, arrived));
+            }
+            else if (node.Level < ClusterLevel.OfOneOrder)
+            {
+                _older.Add(member);
+            }
+
+            // Requests are being refused, so the verdict does not wait for a silent member.
+            if (_clock.State == ClockState.Checking)
+            {
+                _clock.Judge(now => now.ByMajority(answers.ConvertAll(SampleOf), CountVoters()) ?? now);
+            }
+        }
+    }
+
+    private int CountVoters() => Members - _older.Count(member => _cluster.Now.Ring.Member(member) is not null);
+
+    private ClockSample SampleOf(Answer answer) =>
+        _clock.Compare(answer.Clock.SystemTime, answer.Sent, answer.Arrived) with
+        {
+            Correction = TimeSpan.FromSeconds(answer.Clock.IsCorrected ? -answer.Clock.SkewSeconds : 0),
+            IsConfirmed = answer.Clock.IsConfirmed,
+        };
+
+    private void Announce(ClockTrust trust)
+    {
+        var isWrong = trust.Correction != TimeSpan.Zero;
+        if (isWrong && !_hasWarned)
+        {
+            _log.ClockIsWrong(Math.Round(trust.Skew.TotalSeconds, 1));
+        }
+        else if (!isWrong && _hasWarned)
+        {
+            _log.ClockIsRight();
+        }
+
+        _hasWarned = isWrong;
+    }
+
+    private void Schedule(ClockTrust trust)
+    {
+        var interval = trust.State == ClockState.Trusted && trust.Dispute == TimeSpan.Zero ? _interval : IntervalInDoubt;
+        _next.Change((interval * Math.Ceiling(Members / 10.0)) ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    private sealed record Answer(NodeId From, ClockStatus Clock, long Sent, long Arrived);
+}
