@@ -15,6 +15,9 @@ namespace Toystore.Cli.Certificates;
 /// <param name="now">The time from which new certificates last.</param>
 internal sealed class CertificateFolder(string directory, DateTimeOffset now)
 {
+    /// <summary>The name of the files of a certificate that all nodes share.</summary>
+    public const string Shared = "nodes";
+
     private const string Authority = "ca";
     private const string ForServers = "1.3.6.1.5.5.7.3.1";
     private const string ForClients = "1.3.6.1.5.5.7.3.2";
@@ -24,6 +27,26 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
 
     /// <summary>The path of the authority's certificate.</summary>
     public string AuthorityFile => CertificateOf(Authority);
+
+    /// <summary>Checks that a node's certificate may name these hosts.</summary>
+    /// <exception cref="UsageException">A host is malformed, or is the id of another node.</exception>
+    public static void CheckHosts(NodeId node, string[] hosts)
+    {
+        foreach (var host in hosts)
+        {
+            if (Uri.CheckHostName(host) is not (UriHostNameType.Dns or UriHostNameType.IPv4 or UriHostNameType.IPv6))
+            {
+                throw new UsageException($"'{host}' is not a host name or address: write it like {node}=db1.example.com,10.0.0.1.");
+            }
+
+            if (NodeId.TryParse(host.ToLowerInvariant(), out var other) && other != node)
+            {
+                throw new UsageException(
+                    $"With the name {host}, {node} could impersonate the node {other}: write the host with its domain."
+                );
+            }
+        }
+    }
 
     /// <summary>
     /// Makes a key and a certificate for each node, and before that an authority for ten years, unless there is one. Returns the files of
@@ -47,7 +70,15 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
         }
 
         using var authority = ReadAuthority();
-        return [.. nodes.Select(node => MakeOne(authority, node.Node.ToString(), node.Hosts))];
+        return [.. nodes.Select(node => MakeOne(authority, node.Node.ToString(), [node.Node.ToString(), .. node.Hosts]))];
+    }
+
+    /// <summary>Makes a new authority, and one certificate for all nodes. They need <c>--peer-names any</c> to use it.</summary>
+    public void MakeShared(string[] hosts)
+    {
+        MakeAuthority();
+        using var authority = ReadAuthority();
+        MakeOne(authority, Shared, hosts);
     }
 
     /// <summary>
@@ -61,7 +92,7 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
         var names = Directory
             .EnumerateFiles(directory, "*.pem")
             .Select(path => Path.GetFileNameWithoutExtension(path))
-            .Where(name => NodeId.TryParse(name, out _))
+            .Where(name => name == Shared || NodeId.TryParse(name, out _))
             .Order(StringComparer.Ordinal)
             .ToList();
         return names.Count == 0
@@ -78,7 +109,7 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
     private (string, DateTimeOffset) MakeOne(X509Certificate2 authority, string name, string[] hosts)
     {
         var names = new SubjectAlternativeNameBuilder();
-        foreach (var host in hosts.Prepend(name))
+        foreach (var host in hosts.Distinct(StringComparer.OrdinalIgnoreCase))
         {
             if (IPAddress.TryParse(host, out var address))
             {
@@ -104,7 +135,7 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         using var authority = request.CreateSelfSigned(Begin, now.AddYears(10));
-        DurableFile.Write(AuthorityFile, authority.ExportCertificatePem() + "\n");
+        Write(AuthorityFile, authority);
     }
 
     // A certificate lasts for a year, or as long as its authority if that is less.
@@ -128,8 +159,18 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
         var begin = new[] { Begin, authority.NotBefore }.Max();
         var end = new[] { now.AddYears(1), authority.NotAfter }.Min();
         using var issued = request.Create(authority, begin, end, RandomNumberGenerator.GetBytes(16));
-        DurableFile.Write(CertificateOf(name), issued.ExportCertificatePem() + "\n");
+        Write(CertificateOf(name), issued);
         return (CertificateOf(name), end);
+    }
+
+    // A certificate is public, and nodes that run as other users must be able to read it whatever the umask is.
+    private static void Write(string path, X509Certificate2 certificate)
+    {
+        DurableFile.Write(path, certificate.ExportCertificatePem() + "\n");
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        }
     }
 
     private ECDsa MakeKey(string name)

@@ -69,21 +69,7 @@ internal static class CertificatesCommand
         }
 
         var hosts = parts.Length > 1 ? parts[1].Split(',', StringSplitOptions.TrimEntries) : [];
-        foreach (var host in hosts)
-        {
-            if (Uri.CheckHostName(host) is not (UriHostNameType.Dns or UriHostNameType.IPv4 or UriHostNameType.IPv6))
-            {
-                throw new UsageException($"'{host}' is not a host name or address: write it like {node}=db1.example.com,10.0.0.1.");
-            }
-
-            if (NodeId.TryParse(host.ToLowerInvariant(), out var other) && other != node)
-            {
-                throw new UsageException(
-                    $"With the name {host}, {node} could impersonate the node {other}: write the host with its domain."
-                );
-            }
-        }
-
+        CertificateFolder.CheckHosts(node, hosts);
         return (node, hosts);
     }
 }

@@ -38,6 +38,10 @@ internal static class InitCommand
             Description = "For kubernetes: the namespace. [default: default]",
             HelpName = "NAME",
         };
+        var tls = new Option<bool>("--tls")
+        {
+            Description = "Encrypt all traffic: create a CA, the nodes' certificates and a first user, and configure the nodes to use them.",
+        };
         var force = new Option<bool>("--force")
         {
             Description = "Replace existing files. The cluster gets a new id and new secrets, which running nodes do not accept.",
@@ -54,6 +58,7 @@ internal static class InitCommand
             nodes,
             announce,
             space,
+            tls,
             force,
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
@@ -96,6 +101,7 @@ internal static class InitCommand
                     );
             plan = parsed.GetValue(announce) is { } host ? plan.Announcing(host) : plan;
             plan = parsed.GetValue(space) is { } name ? plan.InNamespace(name) : plan;
+            plan = plan with { UsesTls = parsed.GetValue(tls) };
             await new InitFiles(parsed.GetValue(directory)?.FullName ?? Environment.CurrentDirectory).WriteAsync(
                 plan,
                 parsed.GetValue(force),

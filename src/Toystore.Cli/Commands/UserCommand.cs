@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using System.Text;
 using Spectre.Console;
+using Toystore.Cli.Init;
 using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Commands;
@@ -12,8 +11,10 @@ namespace Toystore.Cli.Commands;
 /// </summary>
 internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 {
-    private const int SecretDigits = 64;
-    private const int PasswordBytesMax = 512;
+    private readonly Option<bool> _password = new("--password")
+    {
+        Description = "Prompt for a password, or read it from standard input, instead of generating a secret.",
+    };
 
     private readonly Option<bool> _force = new("--force")
     {
@@ -45,11 +46,6 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 
     private static Option<string[]> Repeated(string name, string form, string description) =>
         new(name) { Description = $"{description} Repeatable.", HelpName = form };
-
-    private static (string Secret, string Rule) NewSecret() =>
-        RandomNumberGenerator.GetHexString(SecretDigits, lowercase: true) is var secret
-            ? (secret, $"#{Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(secret)))}")
-            : default;
 
     private static string Shown(UserStatus user) =>
         string.Join(' ', user.Rules.Where(static rule => rule is not ("resetchannels" or "-@all")));
@@ -104,10 +100,11 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
             keys,
             channels,
             rules,
+            _password,
             isCertified,
             _force,
         };
-        command.Does(terminal, (parsed, cancellationToken) =>
+        command.Does(terminal, async (parsed, cancellationToken) =>
         {
             string[] Of(Option<string[]> option) => parsed.GetValue(option) ?? [];
             if (
@@ -120,17 +117,22 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                 );
             }
 
-            var (secret, hash) = parsed.GetValue(isCertified) ? (null, "") : NewSecret();
+            if (parsed.GetValue(isCertified) && parsed.GetValue(_password))
+            {
+                throw new UsageException("--no-secret cannot be combined with --password.");
+            }
+
+            var (secret, login) = parsed.GetValue(isCertified) ? (null, "") : await NewSecretAsync(parsed, cancellationToken);
             string[] all =
             [
                 "on",
-                hash,
+                login,
                 .. Of(roles).Select(role => $"+%{role}"),
                 .. Of(keys).Select(pattern => $"~{pattern}"),
                 .. Of(channels).Select(pattern => $"&{pattern}"),
                 .. RulesIn(Of(rules)),
             ];
-            return OrderAsync(parsed, [new UserChange(parsed.GetValue(name)!, all) { New = true }], secret, cancellationToken);
+            return await OrderAsync(parsed, [new UserChange(parsed.GetValue(name)!, all) { New = true }], secret, cancellationToken);
         });
         return command;
     }
@@ -164,10 +166,6 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     private Command Secret()
     {
         var name = Name();
-        var isTyped = new Option<bool>("--password")
-        {
-            Description = "Read a password from standard input instead of generating a secret.",
-        };
         var replaces = new Option<bool>("--replace")
         {
             Description = "Remove all other secrets, and close the connections that used them.",
@@ -176,7 +174,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         var command = new Command("secret", "Add a secret to a user, and print it. Its other secrets stay valid.")
         {
             name,
-            isTyped,
+            _password,
             replaces,
             dropsOld,
         };
@@ -187,7 +185,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
             if (parsed.GetValue(dropsOld))
             {
                 using var client =
-                    rules.Count == 0 && !parsed.GetValue(isTyped)
+                    rules.Count == 0 && !parsed.GetValue(_password)
                         ? shared.Connect(parsed)
                         : throw new UsageException("--drop-old cannot be combined with --password or --replace.");
                 var known = (await client.UsersAsync(cancellationToken)).Users.FirstOrDefault(each => each.Name == user)?.Secrets ?? [];
@@ -195,7 +193,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
             }
             else
             {
-                (secret, var rule) = parsed.GetValue(isTyped) ? (null, $">{await PasswordAsync(cancellationToken)}") : NewSecret();
+                (secret, var rule) = await NewSecretAsync(parsed, cancellationToken);
                 rules.Add(rule);
             }
 
@@ -239,7 +237,8 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             var path = parsed.GetValue(file)!.FullName;
-            var changes = UserFile.Read(TextFile.Read(path), path);
+            var text = TextFile.Read(path);
+            var changes = UserFile.Read(text, path);
             if (!parsed.GetValue(_force) && UserFile.OpenUsers(changes) is { Length: > 0 } open)
             {
                 throw new UsageException(
@@ -247,7 +246,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                 );
             }
 
-            foreach (var warning in UserFile.Warnings(changes))
+            foreach (var warning in UserFile.Warnings(changes, text.StartsWith(FirstUser.Heading, StringComparison.Ordinal)))
             {
                 await terminal.Error.WriteLineAsync(warning);
             }
@@ -273,15 +272,16 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                     + "Set a password with `toystore user secret NAME --password`, and remove one with its --replace or --drop-old."
             );
 
-    private async Task<string> PasswordAsync(CancellationToken cancellationToken)
+    // Returns the secret to print, which is null for a password, and the rule that sets it.
+    private async Task<(string? Secret, string Rule)> NewSecretAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        await using var stream = terminal.OpenInput();
-        var bytes = new byte[PasswordBytesMax + 1];
-        var length = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellationToken);
-        return
-            length <= PasswordBytesMax && TextFile.Decode(bytes[..length], "Standard input").TrimEnd('\r', '\n') is { Length: > 0 } password
-            ? password
-            : throw new UsageException($"A password must have 1 to {PasswordBytesMax} bytes: pipe it in, or type it and press Ctrl-D.");
+        if (parsed.GetValue(_password))
+        {
+            return (null, $">{await PasswordInput.ReadAsync(terminal, cancellationToken)}");
+        }
+
+        var secret = new GeneratedSecret();
+        return (secret.Text, secret.Rule);
     }
 
     // An order without changes ends the sessions.

@@ -49,9 +49,9 @@ internal static partial class UserFile
     }
 
     /// <summary>Returns what an operator should know of these users, in sentences.</summary>
-    public static IEnumerable<string> Warnings(IReadOnlyList<UserChange> changes)
+    public static IEnumerable<string> Warnings(IReadOnlyList<UserChange> changes, bool hasGeneratedSecrets)
     {
-        if (NamesOf(changes, static rules => rules.Any(static rule => rule is ['#', ..])) is { Length: > 0 } hashed)
+        if (!hasGeneratedSecrets && NamesOf(changes, static rules => rules.Any(static rule => rule is ['#', ..])) is { Length: > 0 } hashed)
         {
             yield return $"{hashed}: a password that a person chose can be cracked from its Redis hash in minutes, and every member stores that hash. Replace it: `toystore user secret NAME --replace`.";
         }

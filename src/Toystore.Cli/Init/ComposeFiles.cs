@@ -12,11 +12,7 @@ internal static class ComposeFiles
             $"""
             Next:
               1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
-              2. docker compose --file {Path.Combine(directory, "compose.yaml")} up --detach
-              3. set -a; . {Path.GetFullPath(Path.Combine(directory, "toystore.env"))}; toystore status --node {new NodeAddress(
-                plan.PublicHost ?? "127.0.0.1",
-                8101
-            )}
+              2. docker compose --file {InitFiles.ShellWord(Path.Combine(directory, "compose.yaml"))} up --detach
             {Audience(plan)}
             """
         );
@@ -36,13 +32,25 @@ internal static class ComposeFiles
         {{Lines(plan, (id, index) => $$"""
               {{id}}:
                 <<: *node
-                command: [serve, --config, /etc/toystore/cluster.json, --id, {{id}}]
-                volumes: ["./cluster.json:/etc/toystore/cluster.json:ro", "{{id}}:/home/app"]
+                command: [serve, --config, /etc/toystore/cluster.json, --id, {{id}}{{TlsFlags(plan, id)}}]
+                volumes: ["./cluster.json:/etc/toystore/cluster.json:ro", "{{id}}:/home/app"{{TlsMounts(plan, id)}}]
                 ports: ["{{Published(plan, 8101 + index)}}:8101", "{{Published(plan, 7101 + index)}}:7101", "{{Published(plan, 6101 + index)}}:6101"]
             """)}}
         volumes:
         {{Lines(plan, (id, _) => $"  {id}:")}}
         """;
+
+    private static string TlsFlags(InitPlan plan, string id) =>
+        plan.UsesTls
+            ? ", " + string.Join(", ", InitCertificates.Flags($"/etc/toystore/{id}.pem", $"/etc/toystore/{id}.key", "/etc/toystore/ca.pem"))
+            : "";
+
+    // Single files, so that a container sees neither the CA's key nor another node's.
+    private static string TlsMounts(InitPlan plan, string id)
+    {
+        string[] files = plan.UsesTls ? [$"{id}.pem", $"{id}.key", "ca.pem"] : [];
+        return string.Concat(files.Select(file => $", \"./{InitCertificates.Folder}/{file}:/etc/toystore/{file}:ro\""));
+    }
 
     private static string Audience(InitPlan plan) =>
         plan.PublicHost is null

@@ -6,12 +6,14 @@ namespace Toystore.Cli.Init;
 
 /// <summary>
 /// The files of a new cluster. Two are the same for every kind of cluster: <c>cluster.json</c>, and <c>toystore.env</c> with the secrets,
-/// which only its owner can read. The others hand these two to the nodes.
+/// which only its owner can read. The others hand these two to the nodes. TLS adds certificates and a first user.
 /// </summary>
 internal sealed class InitFiles(string directory)
 {
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode Public = Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead; // whatever the umask: nodes run as users of their own
+    public const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    public const UnixFileMode Public = Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead; // whatever the umask: nodes run as users of their own
+
+    private const string GitIgnore = ".gitignore";
 
     /// <summary>Writes the files, then prints a list of them and the next steps.</summary>
     /// <exception cref="UsageException">A file exists already, and <paramref name="replaces"/> is false. Nothing was written.</exception>
@@ -19,22 +21,30 @@ internal sealed class InitFiles(string directory)
     {
         var run = plan.Kind switch
         {
-            InitKind.Systemd => SystemdFiles.Of(plan, directory),
+            InitKind.Systemd => SystemdFiles.Of(plan),
             InitKind.Kubernetes => KubernetesFiles.Of(plan, directory),
             InitKind.Compose => ComposeFiles.Of(plan, directory),
             _ => throw new InvalidOperationException($"nothing runs a cluster for {plan.Kind}"),
         };
+        var client = plan.UsesTls ? FirstUser.Of(plan, directory) : new InitRun([], StatusStep(plan));
         List<InitFile> files =
         [
             new("cluster.json", "the members and settings, the same for all nodes", Cluster(plan)),
             new("toystore.env", "the token and the gossip key: secret, readable only by you", Secrets()) { IsSecret = true },
             .. run.Files,
+            .. client.Files,
         ];
-        if (
-            !replaces
-            && files.Where(file => Path.Exists(Path.Combine(directory, file.Name))).Select(file => file.Name).ToList()
-                is { Count: > 0 } there
-        )
+        var listed = files.ConvertAll(file => (file.Name, file.Purpose));
+        var ignored = files.Where(file => file.IsSecret).Select(file => $"/{file.Name}").ToList();
+        if (plan.UsesTls)
+        {
+            InitCertificates.Check(plan);
+            listed.Add((InitCertificates.Folder, "the CA, and the nodes' certificates and keys: secret, readable only by you"));
+            ignored.AddRange($"/{InitCertificates.Folder}", $"/{InitCertificates.Folder}-was-*");
+        }
+
+        var there = listed.Select(file => file.Name).Where(name => Path.Exists(Path.Combine(directory, name))).ToList();
+        if (!replaces && there.Count > 0)
         {
             throw new UsageException(
                 $"{string.Join(" and ", there)} already {(there.Count == 1 ? "exists" : "exist")} in {directory}, so nothing was written. Choose another directory: toystore init DIR. Or replace the files with --force, if no node has run with them yet."
@@ -42,25 +52,84 @@ internal sealed class InitFiles(string directory)
         }
 
         Directory.CreateDirectory(directory);
+        await IgnoreAsync(ignored, cancellationToken);
+        listed.Add((GitIgnore, "keeps the secrets out of git"));
+        if (plan.UsesTls)
+        {
+            await WriteCertificatesAsync(plan, terminal);
+        }
+
         foreach (var file in files)
         {
             await WriteAsync(file, cancellationToken);
         }
 
         DurableFile.SyncAll(directory);
-        var width = files.Max(file => file.Name.Length);
+        var width = listed.Max(file => file.Name.Length);
         await terminal.Output.WriteLineAsync($"Written to {directory}:");
-        foreach (var file in files)
+        foreach (var (name, purpose) in listed)
         {
-            await terminal.Output.WriteLineAsync($"  {file.Name.PadRight(width)}  {file.Purpose}");
+            await terminal.Output.WriteLineAsync($"  {name.PadRight(width)}  {purpose}");
         }
 
-        await terminal.Output.WriteLineAsync();
-        await terminal.Output.WriteLineAsync(run.Next);
+        await terminal.Output.WriteLineAsync($"\n{run.Next}\n\n{client.Next}".TrimEnd());
+        await WarnAsync(plan, terminal);
+    }
+
+    /// <summary>Returns a path as one word of a shell command, in quotes if it needs them.</summary>
+    public static string ShellWord(string path) =>
+        path.All(static letter => char.IsLetterOrDigit(letter) || letter is '/' or '.' or '-' or '_')
+            ? path
+            : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    // In Kubernetes, `kubectl wait` does this job.
+    private string StatusStep(InitPlan plan) =>
+        plan.Kind == InitKind.Kubernetes
+            ? ""
+            : $"Then, here:\n    set -a; . {ShellWord(Path.Combine(directory, "toystore.env"))}; toystore status --node {plan.Entry.Http}";
+
+    private static async Task WarnAsync(InitPlan plan, Terminal terminal)
+    {
+        if (!plan.UsesTls)
+        {
+            await terminal.Error.WriteLineAsync(
+                "Traffic is not encrypted: the token and your data travel in plain text, and anyone who reaches port 9101 has full access. "
+                    + "To encrypt it, run this command again with --tls --force before you start the nodes."
+            );
+        }
+
         if (plan.Hosts.Count < InitPlan.NodesDefault)
         {
             await terminal.Error.WriteLineAsync("With fewer than three nodes, the cluster accepts no writes while one is down.");
         }
+    }
+
+    // An existing file is the user's, so it is only appended to.
+    private async Task IgnoreAsync(List<string> patterns, CancellationToken cancellationToken)
+    {
+        var path = Path.Combine(directory, GitIgnore);
+        if (!File.Exists(path))
+        {
+            await WriteAsync(new InitFile(GitIgnore, "", string.Join('\n', patterns)), cancellationToken);
+        }
+        else if (patterns.Except(await File.ReadAllLinesAsync(path, cancellationToken)).ToList() is { Count: > 0 } missing)
+        {
+            await File.AppendAllTextAsync(path, $"\n{string.Join('\n', missing)}\n", cancellationToken);
+        }
+    }
+
+    // An old authority may have signed certificates that are still in use, so even --force keeps it.
+    private async Task WriteCertificatesAsync(InitPlan plan, Terminal terminal)
+    {
+        var (path, now) = (Path.Combine(directory, InitCertificates.Folder), TimeProvider.System.GetUtcNow());
+        if (Path.Exists(path))
+        {
+            var old = FormattableString.Invariant($"{path}-was-{now:yyyyMMdd'T'HHmmss.fff'Z'}");
+            Directory.Move(path, old);
+            await terminal.Error.WriteLineAsync($"The old certificates were moved to {old}.");
+        }
+
+        InitCertificates.Write(plan, path, now);
     }
 
     // Replaces the file atomically, also if the power goes; a secret one is never readable by others, not even for a moment.

@@ -32,6 +32,9 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
     /// </summary>
     public string? PublicHost { get; private init; }
 
+    /// <summary>True if clients and peers must connect with TLS.</summary>
+    public bool UsesTls { get; init; }
+
     /// <summary>The Kubernetes namespace, which is part of the pods' names for clients in other namespaces.</summary>
     public string Namespace { get; private init; } = "default";
 
@@ -56,6 +59,12 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
                     )
             ),
         ];
+
+    /// <summary>The addresses at which the operator reaches n1: its own, or else published or forwarded ports on loopback.</summary>
+    public (NodeAddress Http, NodeAddress Redis) Entry =>
+        Kind != InitKind.Systemd && PublicHost is null
+            ? (new NodeAddress("127.0.0.1", 8101), new NodeAddress("127.0.0.1", 7101))
+            : (Members[0].Http!, Members[0].Redis!);
 
     /// <summary>Reads the name of a system that can run the nodes.</summary>
     /// <exception cref="UsageException">The text is not one of the three names.</exception>

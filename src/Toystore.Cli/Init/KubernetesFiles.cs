@@ -1,11 +1,12 @@
 using System.Globalization;
+using Toystore.Cli.Certificates;
 using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Init;
 
 /// <summary>
 /// Creates manifests for <c>kubectl apply --kustomize</c>, which turns <c>cluster.json</c> into a ConfigMap and <c>toystore.env</c> into a
-/// Secret.
+/// Secret. The Helm chart in <c>deploy/helm/toystore</c> renders the same objects, and a test compares the two.
 /// </summary>
 internal static class KubernetesFiles
 {
@@ -35,6 +36,28 @@ internal static class KubernetesFiles
         done
         """;
 
+    // The keys have the names that cert-manager uses.
+    private const string TlsSecret = $"""
+
+          - name: toystore-tls
+            type: kubernetes.io/tls
+            files:
+              - tls.crt={InitCertificates.Folder}/{CertificateFolder.Shared}.pem
+              - tls.key={InitCertificates.Folder}/{CertificateFolder.Shared}.key
+              - ca.crt={InitCertificates.Folder}/ca.pem
+        """;
+
+    private const string TlsMount = """
+
+                    - { name: tls, mountPath: /etc/toystore-tls, readOnly: true }
+        """;
+
+    private const string TlsVolume = """
+
+                - name: tls
+                  secret: { secretName: toystore-tls, defaultMode: 288 } # 0440
+        """;
+
     public static InitRun Of(InitPlan plan, string directory) =>
         new(
             [
@@ -49,7 +72,7 @@ internal static class KubernetesFiles
                 new InitFile(
                     "kustomization.yaml",
                     "combines them, with cluster.json as a ConfigMap and toystore.env as a Secret",
-                    Kustomization(plan.Namespace)
+                    Kustomization(plan.Namespace) + (plan.UsesTls ? TlsSecret : "")
                 ),
                 new InitFile(
                     "restart.sh",
@@ -63,7 +86,7 @@ internal static class KubernetesFiles
                 Next:
                   1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
                      Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
-                  2. kubectl apply --kustomize {{directory}}
+                  2. kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
                   3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m
                 {{Audience(plan)}}
                 """
@@ -73,10 +96,16 @@ internal static class KubernetesFiles
     private static string Audience(InitPlan plan) =>
         plan.PublicHost is null
             ? $"""
-                Applications find the cluster at http://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
+                Applications find the cluster at {Scheme(plan)}://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
                 For a namespace other than {plan.Namespace}, or clients outside Kubernetes, run init with --namespace or --announce.
                 """
-            : $"Applications find the cluster at http://{plan.Members[0].Http}, Redis clients at {plan.Members[0].Redis}, and Sentinel clients at {plan.SentinelOf(plan.Members[0])}. Each further node has the next port.";
+            : $"Applications find the cluster at {Scheme(plan)}://{plan.Members[0].Http}, Redis clients at {plan.Members[0].Redis}, and Sentinel clients at {plan.SentinelOf(plan.Members[0])}. Each further node has the next port.";
+
+    private static string Scheme(InitPlan plan) => plan.UsesTls ? "https" : "http";
+
+    private static string TlsFlags() =>
+        ", --peer-names=any, "
+        + string.Join(", ", InitCertificates.Flags("/etc/toystore-tls/tls.crt", "/etc/toystore-tls/tls.key", "/etc/toystore-tls/ca.crt"));
 
     private static string Kustomization(string space) =>
         $"""
@@ -191,7 +220,7 @@ internal static class KubernetesFiles
                   containers:
                     - name: toystore
                       image: toystore
-                      args: [serve, --config, /etc/toystore/cluster.json]
+                      args: [serve, --config, /etc/toystore/cluster.json{{(plan.UsesTls ? TlsFlags() : "")}}]
                       env:
                         - name: TOYSTORE_ID # the member at this host: toystore-0 is n1
                           valueFrom:
@@ -226,10 +255,10 @@ internal static class KubernetesFiles
                       volumeMounts:
                         - { name: data, mountPath: /home/app }
                         - { name: cluster, mountPath: /etc/toystore }
-                        - { name: tmp, mountPath: /tmp }
+                        - { name: tmp, mountPath: /tmp }{{(plan.UsesTls ? TlsMount : "")}}
                   volumes:
                     - name: cluster
-                      configMap: { name: toystore }
+                      configMap: { name: toystore }{{(plan.UsesTls ? TlsVolume : "")}}
                     - name: tmp
                       emptyDir: {}
               volumeClaimTemplates:

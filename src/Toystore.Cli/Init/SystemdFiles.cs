@@ -12,7 +12,7 @@ internal static class SystemdFiles
         StartLimitIntervalSec=0
 
         [Service]
-        ExecStart=/opt/toystore/toystore serve --config /etc/toystore/cluster.json --id %i --data /var/lib/toystore/%i
+        ExecStart=/opt/toystore/toystore serve --config /etc/toystore/cluster.json --id %i --data /var/lib/toystore/%i{TLS}
         EnvironmentFile=/etc/toystore/toystore.env
         User=toystore
         StateDirectory=toystore
@@ -34,20 +34,30 @@ internal static class SystemdFiles
         WantedBy=multi-user.target
         """;
 
-    public static InitRun Of(InitPlan plan, string directory) =>
+    private const string CopyCertificates = """
+
+             Copy certs/ca.pem and the node's own two files (for n1: certs/n1.pem and certs/n1.key) into /etc/toystore.
+             chown toystore /etc/toystore/n*.key
+        """;
+
+    public static InitRun Of(InitPlan plan) =>
         new(
-            [new InitFile("toystore@.service", "the systemd unit, the same on all machines", Unit)],
+            [new InitFile("toystore@.service", "the systemd unit, the same on all machines", Unit.Replace("{TLS}", Flags(plan), StringComparison.Ordinal))],
             $"""
             Next, on each machine, as root:
               1. Install the runtime of ASP.NET Core 10, and copy {Program()} to /opt/toystore.
                  Copy cluster.json and toystore.env into /etc/toystore, and toystore@.service into /etc/systemd/system.
-              2. useradd --system --home-dir /var/lib/toystore --shell /usr/sbin/nologin toystore
+              2. useradd --system --home-dir /var/lib/toystore --shell /usr/sbin/nologin toystore{(plan.UsesTls ? CopyCertificates : "")}
               3. systemctl daemon-reload, and start the node:
             {string.Join('\n', plan.Members.Select(member => $"       on {member.Peer.Host}: systemctl enable --now toystore@{member.Id}"))}
-            Ports 6101, 7101, 8101 and 9101 must be open over TCP, and 9101 over UDP. Then, here:
-              set -a; . {Path.GetFullPath(Path.Combine(directory, "toystore.env"))}; toystore status --node {plan.Members[0].Http}
+            Ports 6101, 7101, 8101 and 9101 must be open over TCP, and 9101 over UDP.
             """
         );
+
+    private static string Flags(InitPlan plan) =>
+        plan.UsesTls
+            ? " " + string.Join(' ', InitCertificates.Flags("/etc/toystore/%i.pem", "/etc/toystore/%i.key", "/etc/toystore/ca.pem"))
+            : "";
 
     // The folder of a .NET tool has no executable of its own.
     private static string Program() =>

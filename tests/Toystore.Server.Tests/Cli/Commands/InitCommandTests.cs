@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using System.Security.Cryptography.X509Certificates;
 using Toystore.Cli.Serve;
 using Toystore.Core.Placement;
 using Toystore.Tests.Cli.Serve;
@@ -179,6 +180,7 @@ public sealed class InitCommandTests : IDisposable
     [InlineData("without a port", "--for", "systemd", "--hosts", "10.0.0.1:8101")]
     [InlineData("a is listed 2 times", "--for", "systemd", "--hosts", "a,b,A")]
     [InlineData("List 1 to 99 machines", "--for", "systemd", "--hosts", ",")]
+    [InlineData("could impersonate the node n2", "--for", "systemd", "--hosts", "n2,n1", "--tls")]
     [InlineData("omit --nodes", "--for", "systemd", "--nodes", "3")]
     [InlineData("--announce is for kubernetes and compose", "--for", "systemd", "--hosts", "a", "--announce", "b")]
     [InlineData("without a port", "--for", "compose", "--announce", "a:8101")]
@@ -203,6 +205,69 @@ public sealed class InitCommandTests : IDisposable
         Assert.Contains("'docker' is not systemd,", terminal.Error, StringComparison.Ordinal);
         Assert.Contains("on db3: systemctl enable --now toystore@n3", terminal.Output, StringComparison.Ordinal);
         Assert.True(File.Exists(In("toystore@.service")));
+    }
+
+    [Fact]
+    public async Task Only_a_cluster_without_TLS_gets_a_warning()
+    {
+        Assert.StartsWith("Traffic is not encrypted", await InitAsync(0, "--for", "compose"), StringComparison.Ordinal);
+        Assert.Equal("", await InitAsync(0, "--for", "compose", "--tls", "--force"));
+    }
+
+    [Theory]
+    [InlineData("--for systemd --hosts db1.example,10.0.0.2,[fd00::3]", "n1", "n1 db1.example localhost", "10.0.0.2")]
+    [InlineData("--for systemd --hosts db1.example,10.0.0.2,[fd00::3]", "n3", "n3 fd00::3", "n1")]
+    [InlineData("--for compose --announce inside", "n2", "n2 127.0.0.1", "n1")]
+    [InlineData("--for kubernetes --announce k8s.example", "nodes", "k8s.example toystore-clients.default.svc", "other.default.svc")]
+    [InlineData("--for kubernetes --namespace shop", "nodes", "more-0.toystore.shop.svc toystore-clients 127.0.0.1", "other.shop.svc")]
+    public async Task Certificates_name_the_hosts_of_their_node_and_can_be_renewed(string flags, string name, string hosts, string other)
+    {
+        await InitAsync(0, ["--tls", .. flags.Split(' ')]);
+        var first = File.ReadAllText(In($"certs/{name}.pem"));
+        using var terminal = NewTerminal();
+        Assert.Equal(0, await terminal.RunAsync("certificates", "renew", In("certs")));
+        Assert.NotEqual(first, File.ReadAllText(In($"certs/{name}.pem")));
+        using var certificate = X509Certificate2.CreateFromPemFile(In($"certs/{name}.pem"), In($"certs/{name}.key"));
+        Assert.All(hosts.Split(' '), host => Assert.True(certificate.MatchesHostname(host), host));
+        Assert.False(certificate.MatchesHostname(other));
+    }
+
+    [Theory]
+    [InlineData("--for systemd --hosts a", "n1.key", "600")]
+    [InlineData("--for kubernetes", "nodes.key", "600")]
+    [InlineData("--for compose", "n1.key", "644")] // for the container's user
+    [UnsupportedOSPlatform("windows")]
+    public async Task The_secrets_of_TLS_are_private_and_are_not_printed(string flags, string key, string mode)
+    {
+        using var terminal = NewTerminal();
+        Assert.Equal(0, await terminal.RunAsync(["init", _directory, "--tls", .. flags.Split(' ')]));
+        string[] files = ["app.secret", "certs", "certs/ca.key", $"certs/{key}"];
+        Assert.Equal(["600", "700", "600", mode], files.Select(file => Convert.ToString((int)File.GetUnixFileMode(In(file)), 8)));
+        var others = string.Concat(Directory.EnumerateFiles(_directory).Except([In("app.secret")]).Select(File.ReadAllText));
+        Assert.DoesNotContain(File.ReadAllText(In("app.secret")).Trim(), others + terminal.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("ca.key", others, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Secrets_are_added_to_an_existing_gitignore_once()
+    {
+        File.WriteAllText(In(".gitignore"), "mine");
+        await InitAsync(0, "--for", "compose", "--tls");
+        await InitAsync(0, "--for", "compose", "--tls", "--force");
+        Assert.Equal(["mine", "/toystore.env", "/app.secret", "/certs", "/certs-was-*"], File.ReadAllLines(In(".gitignore")));
+    }
+
+    [Fact]
+    public async Task An_existing_authority_is_never_deleted()
+    {
+        Directory.CreateDirectory(In("certs"));
+        File.WriteAllText(In("certs/ca.key"), "mine");
+        Assert.Contains("certs already exists", await InitAsync(2, "--for", "compose", "--tls"), StringComparison.Ordinal);
+        Assert.Single(Directory.GetFileSystemEntries(_directory));
+        var message = await InitAsync(0, "--for", "compose", "--tls", "--force");
+        var old = Assert.Single(Directory.GetDirectories(_directory, "certs-was-*"));
+        Assert.Contains(old, message, StringComparison.Ordinal);
+        Assert.Equal("mine", File.ReadAllText(Path.Combine(old, "ca.key")));
     }
 
     private string In(string name) => Path.Combine(_directory, name);

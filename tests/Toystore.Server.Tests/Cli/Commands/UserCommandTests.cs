@@ -94,5 +94,41 @@ public sealed class UserCommandTests : IDisposable
         Assert.Contains("token http acl|setuser done user certificate on resetchannels -@all +%admin", await server.AuditAsync());
     }
 
+    [Theory]
+    [InlineData(false, "correct horse\n")]
+    [InlineData(true, "oops\u0015correct horsx\be\rcorrect horse\r")]
+    public async Task A_new_user_logs_in_with_a_piped_or_typed_password(bool isTyped, string input)
+    {
+        await using var server = await GuardedServer.StartAsync();
+        Enter(isTyped, input);
+        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "add ada --role admin --password"));
+        Assert.Equal("", _terminal.Output);
+        Assert.DoesNotContain("correct", _terminal.Error, StringComparison.Ordinal);
+        _terminal.Environment.Clear();
+        (_terminal.Environment["TOYSTORE_USER"], _terminal.Environment["TOYSTORE_SECRET"]) = ("ada", "correct horse");
+        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "list"));
+    }
+
+    [Theory]
+    [InlineData(false, "\n", "--password", "1 to 512 bytes")]
+    [InlineData(true, "one\rtwo\r", "--password", "passwords differ")]
+    [InlineData(false, "one", "--password --no-secret", "cannot be combined")]
+    [InlineData(false, "one", "--password two", "")]
+    public async Task An_unusable_password_adds_no_user(bool isTyped, string input, string flags, string message)
+    {
+        await using var node = await ScriptedNode.StartAsync(200);
+        Enter(isTyped, input);
+        Assert.Equal(ExitCode.Usage, await RunAsync(node.Address, $"add ada --role admin {flags}"));
+        Assert.Contains(message, _terminal.Error, StringComparison.Ordinal);
+        Assert.Empty(node.Asked);
+    }
+
+    private void Enter(bool isTyped, string input)
+    {
+        _terminal.IsLive = isTyped;
+        _terminal.Input = Encoding.UTF8.GetBytes(input);
+        input.ToList().ForEach(key => _terminal.Keys.Enqueue(key));
+    }
+
     private Task<int> RunAsync(Uri node, string words) => _terminal.RunAsync(["user", .. words.Split(' '), "--node", node.Authority]);
 }

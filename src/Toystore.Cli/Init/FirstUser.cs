@@ -1,0 +1,58 @@
+using System.Globalization;
+
+namespace Toystore.Cli.Init;
+
+/// <summary>
+/// The first user of a cluster with TLS, and the steps that connect as that user. Users are stored in the topology, so it is imported once
+/// the nodes run.
+/// </summary>
+internal static class FirstUser
+{
+    /// <summary>The first line of the file to import. It tells <c>user import</c> that the hashes are not of guessable passwords.</summary>
+    public const string Heading = "# Users with generated secrets, for `toystore user import`.";
+
+    private const int NodesListed = 3;
+
+    public static InitRun Of(InitPlan plan, string directory)
+    {
+        var secret = new GeneratedSecret();
+        return new InitRun(
+            [
+                new InitFile(
+                    "users.acl",
+                    "the user app, who may read and write all keys",
+                    $"{Heading}\nuser app on {secret.Rule} +%writer ~* &*"
+                ),
+                new InitFile("app.secret", "its secret, readable only by you", secret.Text) { IsSecret = true },
+            ],
+            Steps(plan, directory)
+        );
+    }
+
+    private static string Steps(InitPlan plan, string directory)
+    {
+        var members = plan.Members.Take(NodesListed).ToList();
+        var (http, redis) = plan.Entry;
+        var forward =
+            plan is { Kind: InitKind.Kubernetes, PublicHost: null }
+                ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"
+                : "";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"""
+            Then, here, add the user and connect:
+                cd {InitFiles.ShellWord(directory)}{forward}
+                set -a; . ./toystore.env; TOYSTORE_NODES=https://{http}; TOYSTORE_CA=$PWD/certs/ca.pem; set +a
+                until toystore status; do sleep 2; done
+                toystore user import users.acl
+                REDISCLI_AUTH=$(cat app.secret) redis-cli --tls --cacert certs/ca.pem -h {redis.Host} -p {redis.Port} --user app set greeting hello
+            Give applications a copy of certs/ca.pem. This prints the .NET connection string for AddToystoreClient:
+                echo "{string.Join(',', members.Select(member => member.Http))},ca=$TOYSTORE_CA,user=app,password=$(cat app.secret)"
+            And this one is for StackExchange.Redis, with options.TrustIssuer("ca.pem"):
+                echo "{string.Join(',', members.Select(member => member.Redis))},ssl=true,user=app,password=$(cat app.secret)"
+
+            The certificates expire in a year: renew them with `toystore certificates renew certs`. Keep certs/ca.key off the nodes.
+            """
+        );
+    }
+}
