@@ -9,6 +9,7 @@ using MudBlazor;
 using MudBlazor.Services;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
+using Toystore.Server.Resp;
 
 namespace Toystore.Server.Console;
 
@@ -34,6 +35,8 @@ public static class ConsoleExtensions
         services.AddMudServices(mud => mud.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ClusterFeed>();
+        services.TryAddSingleton<KeyCountCache>();
+        services.TryAddSingleton<LocalRedis>();
         services.TryAddScoped<Visitor>();
         return services;
     }

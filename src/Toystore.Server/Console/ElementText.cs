@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Toystore.Commands;
-using Toystore.Core;
 
 namespace Toystore.Server.Console;
 
@@ -27,7 +26,7 @@ internal static class ElementText
             end--; // no character is cut in two
         }
 
-        return (end > 0 ? KeyName.Of(Key.From(bytes[..end])) : "") + (end < bytes.Length ? "…" : "");
+        return KeyName.OfBytes(bytes.Span[..end]) + (end < bytes.Length ? "…" : "");
     }
 
     /// <summary>Returns what an element has beside its name: its value, its score or its fields.</summary>
@@ -43,6 +42,10 @@ internal static class ElementText
             ) + (element.Fields.Count > FieldsShown ? "\n…" : ""),
             _ => Of(element.Value),
         };
+
+    /// <summary>True if two elements have the same value and score.</summary>
+    public static bool HaveSameContent(CollectionElement one, CollectionElement other) =>
+        one.Score == other.Score && one.Value.Span.SequenceEqual(other.Value.Span);
 
     /// <summary>
     /// Parses a name and a value or score, as far as the type has them. If that fails, returns false, and <paramref name="problem"/> says
@@ -61,7 +64,7 @@ internal static class ElementText
             KeyName.TryReadBytes(type == CollectionType.List ? "" : name, out var named)
             & KeyName.TryReadBytes(type.HasValues() ? content : "", out var value);
         problem =
-            !isSpelt ? "A backslash must be followed by x and two hexadecimal digits, or by another backslash."
+            !isSpelt ? KeyName.BadEscape
             : type == CollectionType.SortedSet && !Doubles.TryParse(System.Text.Encoding.UTF8.GetBytes(content.Trim()), out score)
                 ? "A score is a number such as 2.5, or inf, or -inf."
             : null;

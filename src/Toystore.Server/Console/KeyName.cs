@@ -12,16 +12,24 @@ namespace Toystore.Server.Console;
 /// </summary>
 internal static class KeyName
 {
+    /// <summary>The message for text that <see cref="TryReadBytes"/> rejects.</summary>
+    public const string BadEscape = "A backslash must be followed by x and two hexadecimal digits, or by another backslash.";
+
+    private const int ByteOrderMark = 0xfeff; // browsers drop it from the start of a text
+
     /// <summary>Returns the name of a key as text, without its database.</summary>
-    public static string Of(Key key)
+    public static string Of(Key key) => OfBytes(Databases.NameOf(key.Span));
+
+    /// <summary>Returns bytes of any length as text, in the same form as keys.</summary>
+    public static string OfBytes(ReadOnlySpan<byte> bytes)
     {
-        var text = new StringBuilder(key.Length);
-        for (var bytes = Databases.NameOf(key.Span); !bytes.IsEmpty; )
+        var text = new StringBuilder(bytes.Length);
+        while (!bytes.IsEmpty)
         {
             if (
                 Rune.DecodeFromUtf8(bytes, out var rune, out var consumed) == OperationStatus.Done
                 && !Rune.IsControl(rune)
-                && rune.Value != '\\'
+                && rune.Value is not ('\\' or ByteOrderMark)
             )
             {
                 text.Append(rune.ToString());
@@ -53,7 +61,7 @@ internal static class KeyName
         (key, problem) = (default, null);
         if (!TryReadBytes(text ?? "", out var bytes))
         {
-            problem = @"A backslash must be followed by x and two hexadecimal digits, or by another backslash.";
+            problem = BadEscape;
         }
         else if (!Databases.TryCreateKey(database, bytes, out key))
         {

@@ -23,6 +23,16 @@ public sealed record KeyPlace(string Beginning, string View, string? Key)
         }
     }
 
+    /// <summary>Returns the position at which a key is open.</summary>
+    internal static KeyPlace Of(Core.Key key) => new("", "", KeyName.Of(key)) { Database = Core.Databases.Of(key.Span) };
+
+    /// <summary>Returns the database that a URL's <c>db</c> parameter names; 0 if it names none.</summary>
+    internal static int DatabaseOf(string? parameter) =>
+        int.TryParse(parameter, out var number) && number is > 0 and < Core.Databases.Count ? number : 0;
+
+    /// <summary>Returns the URL of a page with a database selected.</summary>
+    internal static string AddressOf(string page, int database) => database == 0 ? page : $"{page}?db={database}";
+
     /// <summary>Returns the folders that lead to the listed keys, outermost first, each with the part that it adds to the name.</summary>
     public IEnumerable<(string Name, KeyPlace Place)> Way()
     {

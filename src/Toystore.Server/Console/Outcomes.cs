@@ -23,6 +23,16 @@ internal static class Outcomes
             _ => throw new InvalidOperationException($"an unknown outcome: {outcome}"),
         };
 
+    /// <summary>Returns the reason why a command failed, in a sentence; null if it has a reply.</summary>
+    public static string? Say(CommandOutcome outcome) =>
+        outcome switch
+        {
+            CommandOutcome.NotDone(_, var detail) => $"Not done. {detail}",
+            CommandOutcome.Unknown(var detail) => $"The outcome is unknown. {detail} Read the key again.",
+            CommandOutcome.Invalid(var problem) => problem,
+            _ => null,
+        };
+
     /// <summary>Returns a sentence that says who leads the slot of a key.</summary>
     public static string SayLeader(KeyPlacement placement) =>
         placement.Leader is null ? "No leader can be reached for its atomic operations."

@@ -28,6 +28,8 @@ public sealed class AccessibilityTests : LocalClusterTests
         ("keys?key=cart%3A7", "bread"),
         ("keys?view=conflicts", "with several values"),
         ("keys?view=changes", "Watching these keys"),
+        ("keys?key=events", "mailers"),
+        ("queues", "mailers"),
         ("healing", "owners compare their data"),
         ("events", "is up (incarnation"),
         ("play", "alive"),
@@ -60,6 +62,19 @@ public sealed class AccessibilityTests : LocalClusterTests
         await using var browser = await Browser.StartAsync();
         _visit = await browser.OpenAsync(new Uri($"http://{Members()[0].Http}"), "");
         await _visit.Page.AddInitScriptAsync(axe);
+        await _visit.GoToAsync("cli");
+        await _visit.RunAsync("HSET basket bread 2", "(integer) 1");
+        await _visit.RunAsync("XGROUP CREATE events mailers 0 MKSTREAM", "OK");
+        await _visit.RunAsync("GET basket", "WRONGTYPE");
+        await JudgeAsync("cli");
+        await LookAsync("keys?key=basket", "bread");
+        await _visit.Button("Edit bread").ClickAsync();
+        await _visit.SeesAsync(_visit.Page.GetByLabel("New value"));
+        await _visit.Page.GetByText("What each owner holds").ClickAsync();
+        await JudgeAsync("keys with an editor");
+        await _visit.Button("Delete").ClickAsync();
+        await _visit.SeesAsync("Delete this key?");
+        await JudgeAsync("keys with a confirmation");
         foreach (var (path, text) in Pages)
         {
             await LookAsync(path, text);

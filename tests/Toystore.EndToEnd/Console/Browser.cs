@@ -106,6 +106,21 @@ internal sealed class Browser : IAsyncDisposable
             await Button(button).PressAsync("Enter");
         }
 
+        /// <summary>Enters a line on the command line, and waits for a reply that contains a text, if one is given.</summary>
+        public async Task RunAsync(string line, string? reply = null)
+        {
+            await Assertions.Expect(Button("Run")).ToBeEnabledAsync(new() { Timeout = (float)Limit.TotalMilliseconds });
+            var entries = Page.Locator(".entry");
+            var next = entries.Nth(await entries.CountAsync());
+            var input = Page.GetByLabel("Command", new() { Exact = true });
+            await input.FillAsync(line);
+            await input.PressAsync("Enter");
+            if (reply is not null)
+            {
+                await SeesAsync(next.Locator("pre").GetByText(reply));
+            }
+        }
+
         /// <summary>Checks the page at the width of a telephone: no table is cut off, and no name or rule is squeezed.</summary>
         public async Task FitsATelephoneAsync(string picture)
         {
@@ -125,7 +140,7 @@ internal sealed class Browser : IAsyncDisposable
         {
             if (Pictures is not null)
             {
-                await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(Pictures, name + ".png") });
+                await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(Pictures, name + ".png"), Animations = ScreenshotAnimations.Disabled });
             }
         }
 

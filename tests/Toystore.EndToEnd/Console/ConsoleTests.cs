@@ -145,6 +145,7 @@ public sealed class ConsoleTests : RealProcessTests
         var visit = await browser.OpenAsync(cluster[3], "keys");
         await visit.Page.GetByRole(AriaRole.Link, new() { Name = "cart:7" }).ClickAsync();
         await visit.SeesAsync("2 concurrent values (siblings).");
+        await visit.Page.GetByText("What each owner holds").ClickAsync();
         await visit.SeesAsync("All owners hold the same.");
         await visit.TakePictureAsync("siblings");
         await visit.Page.GetByLabel("Merged value").FillAsync("bread, milk");

@@ -97,6 +97,7 @@ public sealed class KeysTests : RealProcessTests
         await visit.SeesAsync("2 keys");
         Assert.Equal(["a  b", "a b"], await visit.Page.Locator("table.keys a").AllInnerTextsAsync());
         await visit.Page.Locator("table.keys a").First.ClickAsync();
+        await visit.Page.GetByText("What each owner holds").ClickAsync();
         await visit.SeesAsync("All owners hold the same.");
         Assert.Equal("a  b", await visit.Page.Locator("h2.mono").InnerTextAsync());
 
@@ -131,9 +132,11 @@ public sealed class KeysTests : RealProcessTests
         var visit = await browser.OpenAsync(cluster[1], "keys");
         await visit.SeesAsync(Row(visit, "basket").GetByText("hash of 51 fields"));
         await Link(visit, "basket").ClickAsync();
+        await visit.Page.GetByText("What each owner holds").ClickAsync();
         await visit.SeesAsync("the head of a hash");
         await visit.Button("Next page").ClickAsync();
         await visit.Button("Remove item60").ClickAsync();
+        await visit.Button("Remove").ClickAsync();
         await visit.SeesAsync("A hash of 50 fields");
         await visit.Page.GetByLabel("Field", new() { Exact = true }).FillAsync("eggs");
         await visit.Page.GetByLabel("Value", new() { Exact = true }).FillAsync(@"\xff");
@@ -150,6 +153,7 @@ public sealed class KeysTests : RealProcessTests
         await visit.Button("Add").ClickAsync();
         await visit.SeesAsync("A sorted set of 1 member");
         await visit.Button("Remove ann").ClickAsync();
+        await visit.Button("Remove").ClickAsync();
         await visit.SeesAsync("The key was deleted");
         Assert.Empty(visit.Complaints);
     }
@@ -168,10 +172,12 @@ public sealed class KeysTests : RealProcessTests
         await visit.Button("Read again").ClickAsync();
 
         await visit.Button("Remove a").ClickAsync();
+        await visit.Button("Remove").ClickAsync();
         await visit.SeesAsync("A hash of 2 fields");
         await visit.Button("Remove b").DispatchEventAsync("click", new { detail = 2 });
         await AddAsync(("c", "new"));
         await visit.Button("Remove c").ClickAsync();
+        await visit.Button("Remove").ClickAsync();
         await visit.SeesAsync("It has changed since it was shown");
 
         var warned = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -71,6 +71,11 @@ public sealed class UsersTests : RealProcessTests
 
         await shop.GoToAsync("keys?key=salaries");
         await shop.SeesAsync("shop may not read this key");
+        await shop.GoToAsync("cli");
+        await shop.RunAsync("GET shop:cart", "\"bread\"");
+        await shop.RunAsync("GET salaries", "NOPERM");
+        await shop.GoToAsync("");
+        await shop.SeesAsync("not counted for this user");
 
         await admin.Button("Remove shop").ClickAsync();
         await admin.Button("Remove").ClickAsync();

@@ -119,6 +119,58 @@ window.toystore = (() => {
     alert('The console takes texts of up to 500 KB, so this one was not entered. Write larger values with "toystore put" or a Redis client.');
   }, true);
 
+  // In an element's editor, Enter saves, Shift+Enter adds a line, and Escape cancels.
+  addEventListener('keydown', event => {
+    const form = event.target.closest?.('form.editor');
+    if (!form || event.isComposing) return;
+    if (event.key === 'Escape') form.querySelector('[data-cancel]').click();
+    if (event.key === 'Enter' && !event.shiftKey && event.target.matches('textarea')) {
+      event.preventDefault();
+      form.requestSubmit();
+    }
+  });
+
+  // Focuses the button with this label, or its container if there is none.
+  const focusIn = (box, label) => box && ([...box.querySelectorAll('button')].find(button => button.ariaLabel === label) ?? box).focus();
+
+  // The browser owns the command line's text, so typing never waits for the node. The history is not stored: logging out discards it.
+  const history = [], historyMax = 100;
+  function commandLine(form, page) {
+    const input = form.querySelector('input'), output = form.previousElementSibling;
+    let back = 0, draft = '', running = Promise.resolve();
+    const recall = step => {
+      if (back === 0) draft = input.value;
+      back = Math.min(history.length, Math.max(0, back - step));
+      input.value = back === 0 ? draft : history.at(-back);
+    };
+    const run = async line => {
+      const mayKeep = await page.invokeMethodAsync('RunAsync', line).catch(() => false);
+      if (!mayKeep && history.includes(line)) history.splice(history.lastIndexOf(line), 1);
+      if (document.activeElement === document.body) input.focus();
+    };
+
+    input.addEventListener('keydown', event => {
+      const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+      if (!step || event.isComposing) return;
+      event.preventDefault();
+      recall(step);
+    });
+    form.querySelectorAll('[data-step]').forEach(button => button.addEventListener('click', () => recall(Number(button.dataset.step))));
+    form.addEventListener('submit', event => {
+      event.preventDefault();
+      const line = input.value;
+      if (!line.trim()) return;
+      if (history.at(-1) !== line) history.push(line);
+      if (history.length > historyMax) history.shift();
+      back = 0;
+      input.value = '';
+      input.focus();
+      running = running.then(() => run(line));
+    });
+    new MutationObserver(() => output.scrollTop = output.scrollHeight).observe(output, { childList: true, subtree: true });
+    input.focus();
+  }
+
   // Blazor shows this element while the connection with the node is broken, and tells it how that goes.
   addEventListener('DOMContentLoaded', () => {
     const box = document.getElementById('components-reconnect-modal');
@@ -163,5 +215,7 @@ window.toystore = (() => {
     theme: () => localStorage.getItem('toystore-theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light'),
     setTheme: theme => localStorage.setItem('toystore-theme', theme),
     ring,
+    focusIn,
+    commandLine,
   };
 })();

@@ -49,6 +49,8 @@ internal sealed class GuardedServer : IAsyncDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("toystore-access-").FullName;
 
+    public IServiceProvider Services => _app.Services;
+
     public ToystoreNode Node => _app.Services.GetRequiredService<ToystoreNode>();
 
     /// <summary>The mode of the Redis port. Set it before the first connection.</summary>
