@@ -7,6 +7,8 @@ namespace Toystore;
 /// <summary>Commands, their replies and the messages of channels in JSON (docs/http.md), for the server and the client alike.</summary>
 internal static class CommandJson
 {
+    private static readonly string[] CommandMembers = ["command", "key", "arguments", "expect", "contentType"];
+
     /// <summary>Returns the body of a request.</summary>
     public static ReadOnlyMemory<byte> Of(KeyCommand command) =>
         ElementJson.Object(json =>
@@ -14,10 +16,25 @@ internal static class CommandJson
             json.WriteString("command", command.Name);
             json.WritePropertyName("key");
             ElementJson.WriteBytes(json, command.Key.Span);
-            json.WriteStartArray("arguments");
-            foreach (var argument in command.Arguments)
+            WriteArguments(json, command.Arguments);
+        });
+
+    /// <summary>Returns the body of a request that <see cref="RequestRules"/> accepts. The database is not part of it.</summary>
+    public static ReadOnlyMemory<byte> Of(CommandRequest request) =>
+        ElementJson.Object(json =>
+        {
+            if (!request.IsTransaction)
             {
-                ElementJson.WriteBytes(json, argument.Span);
+                WriteMembers(json, request.Commands[0]);
+                return;
+            }
+
+            json.WriteStartArray("commands");
+            foreach (var command in request.Commands)
+            {
+                json.WriteStartObject();
+                WriteMembers(json, command);
+                json.WriteEndObject();
             }
 
             json.WriteEndArray();
@@ -29,6 +46,10 @@ internal static class CommandJson
         {
             json.WritePropertyName("reply");
             Write(json, reply);
+            if (reply is CommandOutcome.ConditionFailed(var index))
+            {
+                json.WriteNumber("failedCondition", index);
+            }
         });
 
     /// <summary>Returns the data of a channel's event.</summary>
@@ -43,20 +64,28 @@ internal static class CommandJson
             }
         });
 
-    /// <summary>Reads the body of a request; null, with the problem, if it is invalid.</summary>
-    public static KeyCommand? ReadCommand(ReadOnlyMemory<byte> bytes, out string problem) =>
-        ElementJson.Read(bytes, out problem, isWrite: true, read: static root => new KeyCommand(
-            ElementJson.Needed(root, "command").GetString()!,
-            Key.TryCreate(ElementJson.ReadBytes(ElementJson.Needed(root, "key")), out var key)
-                ? key
-                : throw new FormatException("A key has 1 to 4096 bytes."),
-            ElementJson.Given(root, "arguments") is { } arguments ? [.. arguments.EnumerateArray().Select(ArgumentOf)] : []
-        ));
+    /// <summary>Reads the body of a request for one command; null, with the problem, if it is invalid.</summary>
+    public static CommandRequest? ReadCommand(ReadOnlyMemory<byte> bytes, out string problem) =>
+        ElementJson.Read(bytes, out problem, isWrite: true, read: static root =>
+            ElementJson.Given(root, "key") is null
+                ? new CommandRequest([CommandOf(WithOnly(root, CommandMembers))])
+                : new CommandRequest([CommandOf(root)]) { IsOnOneKey = true } // released nodes ignore unknown properties in this form
+        );
+
+    /// <summary>Reads the body of a request for a transaction; null, with the problem, if it is invalid.</summary>
+    public static CommandRequest? ReadTransaction(ReadOnlyMemory<byte> bytes, out string problem) =>
+        ElementJson.Read(bytes, out problem, isWrite: true, read: static root =>
+        {
+            var commands = ElementJson.Needed(WithOnly(root, "commands"), "commands").EnumerateArray();
+            return new CommandRequest([.. commands.Select(static each => CommandOf(WithOnly(each, CommandMembers)))]) { IsTransaction = true };
+        });
 
     /// <summary>Reads the body of an answer; null if it is none.</summary>
     public static CommandOutcome? ReadReply(ReadOnlyMemory<byte> bytes) =>
         ElementJson.Read(bytes, out _, static root =>
-            root.TryGetProperty("reply", out var reply) ? ReplyOf(reply) : throw new FormatException()
+            ElementJson.Given(root, "failedCondition") is { } index ? new CommandOutcome.ConditionFailed(index.GetInt32())
+            : root.TryGetProperty("reply", out var reply) ? ReplyOf(reply)
+            : throw new FormatException()
         );
 
     /// <summary>Reads the data of a channel's event; null for an event that this release does not know.</summary>
@@ -71,6 +100,30 @@ internal static class CommandJson
         };
     }
 
+    // A misspelled condition must not turn into an unconditional write.
+    private static JsonElement WithOnly(JsonElement parent, params string[] members) =>
+        parent.EnumerateObject().Select(static member => member.Name).FirstOrDefault(name => !members.Contains(name)) is { } unknown
+            ? throw new FormatException($"Unknown property '{unknown}'. Expected: {string.Join(", ", members)}.")
+            : parent;
+
+    private static ToystoreCommand CommandOf(JsonElement command)
+    {
+        var arguments = new List<ReadOnlyMemory<byte>>();
+        if (ElementJson.Given(command, "key") is { } name)
+        {
+            arguments.Add(
+                Key.TryCreate(ElementJson.ReadBytes(name), out var key) ? key.Memory : throw new FormatException("A key has 1 to 4096 bytes.")
+            );
+        }
+
+        arguments.AddRange(ElementJson.Given(command, "arguments")?.EnumerateArray().Select(ArgumentOf) ?? []);
+        return new ToystoreCommand(ElementJson.Needed(command, "command").GetString()!, arguments)
+        {
+            Expected = command.TryGetProperty("expect", out var expected) ? ReplyOf(expected) : null,
+            ContentType = ElementJson.Given(command, "contentType")?.GetString(),
+        };
+    }
+
     private static ReadOnlyMemory<byte> ArgumentOf(JsonElement argument) =>
         argument.ValueKind == JsonValueKind.Number ? Encoding.ASCII.GetBytes(argument.GetRawText()) : ElementJson.ReadBytes(argument);
 
@@ -80,8 +133,36 @@ internal static class CommandJson
             JsonValueKind.Null => new CommandOutcome.Nothing(),
             JsonValueKind.Number => new CommandOutcome.Number(reply.GetInt64()),
             JsonValueKind.Array => new CommandOutcome.Many([.. reply.EnumerateArray().Select(ReplyOf)]),
+            JsonValueKind.Object when ElementJson.Given(reply, "error") is { } error => new CommandOutcome.Invalid(error.GetString()!),
             _ => new CommandOutcome.Text(ElementJson.ReadBytes(reply)),
         };
+
+    private static void WriteMembers(Utf8JsonWriter json, ToystoreCommand command)
+    {
+        json.WriteString("command", command.Name);
+        WriteArguments(json, command.Arguments);
+        if (command.Expected is { } expected)
+        {
+            json.WritePropertyName("expect");
+            Write(json, expected);
+        }
+
+        if (command.ContentType is { } type)
+        {
+            json.WriteString("contentType", type);
+        }
+    }
+
+    private static void WriteArguments(Utf8JsonWriter json, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        json.WriteStartArray("arguments");
+        foreach (var argument in arguments)
+        {
+            ElementJson.WriteBytes(json, argument.Span);
+        }
+
+        json.WriteEndArray();
+    }
 
     private static void Write(Utf8JsonWriter json, CommandOutcome reply)
     {
@@ -101,6 +182,11 @@ internal static class CommandJson
                 }
 
                 json.WriteEndArray();
+                break;
+            case CommandOutcome.Invalid(var problem):
+                json.WriteStartObject();
+                json.WriteString("error", problem);
+                json.WriteEndObject();
                 break;
             default:
                 json.WriteNullValue();

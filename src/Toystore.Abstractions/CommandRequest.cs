@@ -16,6 +16,9 @@ public sealed record CommandRequest(IReadOnlyList<ToystoreCommand> Commands)
     /// <summary>The user whose rights apply to the commands that scripts call; null if these may do everything.</summary>
     internal string? User { get; init; }
 
+    /// <summary>True for a <see cref="KeyCommand"/>, which may use no other key than its first argument.</summary>
+    internal bool IsOnOneKey { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Join("; ", Commands);
 }

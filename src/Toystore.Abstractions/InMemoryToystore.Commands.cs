@@ -1,45 +1,62 @@
 using System.Runtime.CompilerServices;
+using Toystore.Core;
 
 namespace Toystore;
 
 /// <summary>Runs commands on an <see cref="InMemoryToystore"/> with the functions that a node uses.</summary>
 internal interface IInMemoryCommands
 {
-    /// <summary>
-    /// Runs a command. If it finds nothing and may block, also returns for how long; <see cref="TimeSpan.Zero"/> otherwise.
-    /// </summary>
-    (CommandOutcome Outcome, TimeSpan Wait) Run(InMemoryToystore store, KeyCommand command, DateTimeOffset now);
+    /// <summary>Runs a request once, without waiting.</summary>
+    InMemoryAttempt Run(CommandRequest request);
+
+    /// <summary>Returns a page of a stream, whose stored form only the commands know.</summary>
+    ElementReadOutcome ReadStream(Key key, ElementReadOptions options);
 }
+
+/// <summary>The result of running a request once.</summary>
+/// <param name="Outcome">The outcome.</param>
+/// <param name="Again">For a blocking command that found nothing, the request to run after the next write; null otherwise.</param>
+/// <param name="Wait">The timeout of that command.</param>
+internal sealed record InMemoryAttempt(CommandOutcome Outcome, CommandRequest? Again = null, TimeSpan Wait = default);
 
 /// <content>Commands and channels.</content>
 public sealed partial class InMemoryToystore
 {
+    private const string NeedsCommands = "InMemoryToystore needs the package Toystore.Commands for this: add it to the project.";
+
     private readonly List<(string Channel, ChannelInbox Inbox)> _listeners = []; // guarded by the lock
     private TaskCompletionSource? _written; // guarded by the lock; for commands that block
 
     // The commands build on this assembly, so they are found by name (docs/decisions/0005-abstractions-package.md).
     private IInMemoryCommands? Commands =>
         field ??= Type.GetType("Toystore.Commands.InMemoryCommands, Toystore.Commands") is { } type
-            ? (IInMemoryCommands?)Activator.CreateInstance(type)
+            ? (IInMemoryCommands?)Activator.CreateInstance(type, this)
             : null;
 
     /// <inheritdoc/>
-    /// <remarks>
-    /// Needs the package <c>Toystore.Commands</c>, which comes with a node and with the client. Does not support streams.
-    /// </remarks>
-    public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
+    /// <remarks>Needs the package <c>Toystore.Commands</c>, which comes with a node and with the client.</remarks>
+    public ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
+        return RunAsync(command.ToRequest(), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Needs the package <c>Toystore.Commands</c>. In scripts, <c>TIME</c> reads this store's clock.</remarks>
+    public async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
         for (var began = _time.GetTimestamp(); ; )
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var (outcome, wait, written) = Execute(command);
+            var (outcome, again, wait) = RunOnce(request, out var written);
             var left = (wait > KeyCommand.WaitMax ? KeyCommand.WaitMax : wait) - _time.GetElapsedTime(began);
-            if (left <= TimeSpan.Zero)
+            if (again is null || left <= TimeSpan.Zero)
             {
                 return outcome;
             }
 
+            request = again;
             await Task.WhenAny(written.WaitAsync(left, _time, cancellationToken));
         }
     }
@@ -51,12 +68,7 @@ public sealed partial class InMemoryToystore
         _ = ChannelInbox.NameOf(channel);
         var copy = ChannelInbox.CopyOf(message, ValueBytesMax);
         RequireAvailable();
-        lock (_lock)
-        {
-            var listeners = _listeners.FindAll(each => each.Channel == channel);
-            listeners.ForEach(each => each.Inbox.Add(copy));
-            return new(listeners.Count);
-        }
+        return new(Deliver(channel, copy));
     }
 
     /// <inheritdoc/>
@@ -90,32 +102,44 @@ public sealed partial class InMemoryToystore
         }
     }
 
-    private (CommandOutcome Outcome, TimeSpan Wait, Task Written) Execute(KeyCommand command)
+    /// <summary>Gives a message to the subscribers of a channel, and returns their number.</summary>
+    internal int Deliver(string channel, ReadOnlyMemory<byte> message)
     {
         lock (_lock)
         {
+            var listeners = _listeners.FindAll(each => each.Channel == channel);
+            listeners.ForEach(each => each.Inbox.Add(message));
+            return listeners.Count;
+        }
+    }
+
+    private InMemoryAttempt RunOnce(CommandRequest request, out Task written)
+    {
+        lock (_lock)
+        {
+            written = NextWrite();
+            if (_faults.IsUnavailable)
+            {
+                return new(new CommandOutcome.NotDone(NotDoneReason.Unavailable, MadeUnavailable) { IsUnreachable = new(true) });
+            }
+
+            if (Commands is not { } commands)
+            {
+                return new(new CommandOutcome.Invalid(NeedsCommands) { IsNotOffered = true });
+            }
+
             // The engine uses the calls of this store, which must not fail for it.
-            var (faults, held) = (_faults, Held(command.Key));
+            var faults = _faults;
             _faults = default;
             try
             {
-                var (outcome, wait) = faults.IsUnavailable
-                    ? (new CommandOutcome.NotDone(NotDoneReason.Unavailable, MadeUnavailable) { IsUnreachable = new(true) }, TimeSpan.Zero)
-                    : Commands?.Run(this, command, _time.GetUtcNow())
-                        ?? (
-                            new CommandOutcome.Invalid(
-                                "InMemoryToystore needs the package Toystore.Commands for this: add it to the project."
-                            )
-                            {
-                                IsNotOffered = true,
-                            },
-                            TimeSpan.Zero
-                        );
-                _written ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                var attempt = commands.Run(request);
+                var hasWritten = written.IsCompleted;
+                written = NextWrite();
 
                 // A queue waits with BLMOVE. The fault is kept for the pop that follows.
-                var isUnknown = command.Name != "BLMOVE" && !ReferenceEquals(held, Held(command.Key)) && faults.TakeUnknown();
-                return (isUnknown ? new CommandOutcome.Unknown(MadeUnknown) : outcome, wait, _written.Task);
+                var isUnknown = hasWritten && request is not { IsOnOneKey: true, Commands: [{ Name: "BLMOVE" }] } && faults.TakeUnknown();
+                return isUnknown ? new(new CommandOutcome.Unknown(MadeUnknown)) : attempt;
             }
             finally
             {
@@ -123,4 +147,6 @@ public sealed partial class InMemoryToystore
             }
         }
     }
+
+    private Task NextWrite() => (_written ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 }

@@ -25,6 +25,11 @@ public sealed partial class InMemoryToystore
     {
         cancellationToken.ThrowIfCancellationRequested();
         options ??= new ElementReadOptions();
+        if (ReadIfStream(key, options) is { } entries)
+        {
+            return new(entries);
+        }
+
         var after = PlaceOf(options.After);
         if (
             (
@@ -51,7 +56,7 @@ public sealed partial class InMemoryToystore
     }
 
     /// <inheritdoc/>
-    /// <remarks>Does not support streams, not even in their raw form.</remarks>
+    /// <remarks>Only commands write streams here: their raw form is refused.</remarks>
     public ValueTask<ElementWriteOutcome> AddElementsAsync(
         Key key,
         CollectionType type,
@@ -119,6 +124,11 @@ public sealed partial class InMemoryToystore
             }
 
             var (held, expiresAt, isValue) = CollectionOf(key);
+            if (held is { Type: CollectionType.Stream })
+            {
+                return new(new ElementWriteOutcome.Invalid(ElementRules.StreamIsReadOnly));
+            }
+
             var removed = held is null ? 0 : names.Count(held.Remove);
             if (removed > 0)
             {
@@ -157,7 +167,7 @@ public sealed partial class InMemoryToystore
             ? new CollectionElement(bytes.AsMemory(sizeof(double))) { Score = BitConverter.ToDouble(bytes) }
             : null;
 
-    private (HeldCollection? Held, UnixTime? ExpiresAt, bool IsValue) CollectionOf(Key key)
+    internal (HeldCollection? Held, UnixTime? ExpiresAt, bool IsValue) CollectionOf(Key key)
     {
         var (container, now) = (Held(key), Now);
         if (Presentation.HeadOf(container, now) is null)
@@ -170,9 +180,18 @@ public sealed partial class InMemoryToystore
         return (held, held.ExpiresAt, false);
     }
 
+    private ElementReadOutcome? ReadIfStream(Key key, ElementReadOptions options)
+    {
+        lock (_lock)
+        {
+            var isValid = IsAvailable && (RequestRules.Check(key) ?? ElementRules.Check(options)) is null;
+            return isValid && CollectionOf(key).Held is { Type: CollectionType.Stream } ? Commands!.ReadStream(key, options) : null;
+        }
+    }
+
     private bool HasExpired(CollectionElement field) => field.ExpiresAt is { } moment && UnixTime.From(moment) <= Now;
 
-    private void WriteHead(Key key, HeldCollection held, UnixTime? expiresAt)
+    internal void WriteHead(Key key, HeldCollection held, UnixTime? expiresAt)
     {
         var (container, dot) = (Held(key), _clock.Mint(Now));
         var fieldsEndAt = held.Ordered.All(static field => field.ExpiresAt is not null)
@@ -188,7 +207,8 @@ public sealed partial class InMemoryToystore
         Keep(key, container.Put(head, container.Context));
     }
 
-    private sealed class HeldCollection(CollectionType type)
+    /// <summary>The elements of a collection. Those of a stream are in their stored form.</summary>
+    internal sealed class HeldCollection(CollectionType type)
     {
         private const ulong FirstPosition = 1UL << 63;
 

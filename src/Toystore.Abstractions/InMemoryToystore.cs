@@ -102,7 +102,7 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
     private string? CheckQuorum(string name, int? asked) =>
         asked < 1 || asked > Copies ? $"{name} = {asked} is not possible. Ask for 1 to {Copies}." : null;
 
-    private Container Held(Key key)
+    internal Container Held(Key key)
     {
         lock (_lock)
         {

@@ -23,6 +23,10 @@ public sealed record KeyCommand(string Name, Key Key, IReadOnlyList<ReadOnlyMemo
     /// <inheritdoc/>
     public override string ToString() => string.Join(' ', [Name, $"{Key}", .. Arguments.Select(static each => Printable.Of(each.Span))]);
 
+    /// <summary>Returns the request that runs this command.</summary>
+    internal CommandRequest ToRequest() =>
+        new([new ToystoreCommand(Name, [Databases.NameOf(Key), .. Arguments])]) { Database = Databases.Of(Key.Span), IsOnOneKey = true };
+
     /// <summary>Returns the bytes of an argument.</summary>
     internal static ReadOnlyMemory<byte> BytesOf(object argument) =>
         argument switch
@@ -61,7 +65,7 @@ public abstract record CommandOutcome
         public override string ToString() => Encoding.UTF8.GetString(Bytes.Span);
     }
 
-    /// <summary>An array reply.</summary>
+    /// <summary>An array reply. An error that a script has put into it is an <see cref="Invalid"/>.</summary>
     public sealed record Many(IReadOnlyList<CommandOutcome> Items) : CommandOutcome
     {
         /// <inheritdoc/>

@@ -39,6 +39,24 @@ internal static class RequestRules
         : options is { Order: ListOrder.Store, Delimiter.IsEmpty: false } ? "A delimiter needs a listing by name: ask for that order too."
         : Check(options.Timeout);
 
+    /// <summary>Checks a request for commands, apart from their names and arguments.</summary>
+    public static string? Check(CommandRequest request)
+    {
+        if (request.Database is < 0 or >= Databases.Count)
+        {
+            return $"A database has a number from 0 to {Databases.Count - 1}.";
+        }
+
+        if (request.IsTransaction)
+        {
+            return request.Commands.Select(Check).FirstOrDefault(static problem => problem is not null);
+        }
+
+        return request.Commands is [{ Expected: null, ContentType: null }]
+            ? null
+            : "Outside a transaction, send exactly one command, without an expected reply or a content type.";
+    }
+
     /// <summary>Checks a key.</summary>
     public static string? Check(Key key) =>
         key.Length == 0 ? $"A key has 1 to {Key.BytesMax} bytes; this one is empty."
@@ -61,6 +79,15 @@ internal static class RequestRules
     /// <summary>Returns the outcome of a write whose value exceeds the limit.</summary>
     public static WriteOutcome.NotDone TooLarge(long bytes, long bytesMax) =>
         new(NotDoneReason.TooLarge, $"The value has {bytes} bytes; this cluster's limit is {bytesMax}.");
+
+    private static string? Check(ToystoreCommand command) =>
+        command.Expected is not (null or CommandOutcome.Nothing or CommandOutcome.Number or CommandOutcome.Text)
+            ? "An expected reply must be null, an integer or a string."
+        : command.ContentType is not { } type ? null
+        : !command.Name.Equals("SET", StringComparison.OrdinalIgnoreCase) ? "Only SET takes a content type."
+        : type.Length is 0 or > Sibling.ContentTypeBytesMax || type.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? $"A content type has 1 to {Sibling.ContentTypeBytesMax} printable ASCII characters."
+        : null;
 
     private static string? Check(ConflictPolicy? policy) =>
         policy == ConflictPolicy.Counters ? "The policy `counters` is for prefixes, not for single requests: leave it out." : null;

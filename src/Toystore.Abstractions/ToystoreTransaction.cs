@@ -138,7 +138,7 @@ public sealed class ToystoreTransaction
     /// <summary>Sets the time to live of a key of any type.</summary>
     /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> removes the expiry. Zero or another negative time deletes the key.</remarks>
     public ToystoreTransaction Expire(Key key, TimeSpan expiry) =>
-        MillisecondsOf(expiry) is { } milliseconds ? Call("PEXPIRE", key, milliseconds) : Call("PERSIST", key);
+        TimeToLive.MillisecondsOf(_store, expiry) is { } milliseconds ? Call("PEXPIRE", key, milliseconds) : Call("PERSIST", key);
 
     /// <summary>Runs a Lua script, as <see cref="ToystoreTransactions.EvaluateAsync"/> does. Its error fails the whole transaction.</summary>
     public ToystoreTransaction Evaluate(string script, IReadOnlyList<Key> keys, IReadOnlyList<object>? arguments = null) =>
@@ -187,15 +187,12 @@ public sealed class ToystoreTransaction
 
     private ObjectFormat<T> FormatOf<T>(JsonTypeInfo<T> type) => new(type, _store.StringsAsJson);
 
-    private long? MillisecondsOf(TimeSpan? expiry) =>
-        TimeToLive.EndOf(_store, expiry) is null ? null : Math.Max(0, (long)Math.Ceiling(expiry!.Value.TotalMilliseconds));
-
     private ToystoreTransaction IfHolds(Key key, ReadOnlyMemory<byte> bytes) =>
         If(ToystoreCommand.Of("GET", key), new CommandOutcome.Text(bytes));
 
     private ToystoreTransaction Put(Key key, Value value, TimeSpan? expiry)
     {
-        object[] options = MillisecondsOf(expiry) switch
+        object[] options = TimeToLive.MillisecondsOf(_store, expiry) switch
         {
             null => [],
             0 => ["PXAT", 1], // SET refuses PX 0

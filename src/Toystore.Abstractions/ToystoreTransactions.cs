@@ -5,7 +5,7 @@ namespace Toystore;
 /// <summary>Extension methods for transactions, scripts and commands with any keys.</summary>
 public static class ToystoreTransactions
 {
-    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Creates an empty transaction. Nothing is written before <see cref="ToystoreTransaction.CommitAsync"/>.</summary>
     public static ToystoreTransaction CreateTransaction(this IToystore store)
@@ -16,7 +16,7 @@ public static class ToystoreTransactions
 
     /// <summary>
     /// Lets <paramref name="build"/> fill a transaction, and commits it. If a value that it read through the transaction has changed
-    /// meanwhile, it is called again with a new transaction, for up to 10 seconds. Other failed conditions are returned, not retried.
+    /// meanwhile, it is called again with a new transaction, for up to 5 seconds. Other failed conditions are returned, not retried.
     /// </summary>
     /// <exception cref="ToystoreException">The commit failed, or the values kept changing (<see cref="ToystoreError.Conflict"/>).</exception>
     public static async ValueTask<TransactionResult> TransactAsync(

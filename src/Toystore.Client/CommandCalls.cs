@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Net;
 using System.Net.Http.Headers;
+using Toystore.Core;
 
 namespace Toystore.Client;
 
@@ -10,19 +11,36 @@ internal static class CommandCalls
     // The reads that the typed collections send. Any other command is taken for a write, and never sent twice.
     private static readonly FrozenSet<string> Reads = FrozenSet.Create(
         StringComparer.OrdinalIgnoreCase,
-        ["GET", "HGET", "HEXISTS", "HLEN", "SISMEMBER", "SCARD", "ZSCORE", "ZREVRANK", "ZRANGE", "ZCARD", "LLEN"]
+        ["GET", "PTTL", "HGET", "HMGET", "HEXISTS", "HLEN", "SISMEMBER", "SCARD", "ZSCORE", "ZREVRANK", "ZRANGE", "ZCARD", "LLEN"]
     );
 
-    /// <summary>True if a command is known to change nothing.</summary>
-    public static bool OnlyReads(KeyCommand command) => Reads.Contains(command.Name);
+    private static readonly FrozenSet<string> Blocking = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase,
+        ["BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", "BLMPOP", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "XREAD", "XREADGROUP"]
+    );
 
-    /// <summary>True for the commands on one key that may wait for an element.</summary>
-    public static bool MayBlock(KeyCommand command) =>
-        command.Name.ToUpperInvariant() is "BLPOP" or "BRPOP" or "BLMOVE" or "BZPOPMIN" or "BZPOPMAX";
+    /// <summary>True if a request is known to change nothing.</summary>
+    public static bool OnlyReads(CommandRequest request) => request.Commands.All(static command => Reads.Contains(command.Name));
 
-    /// <summary>Creates the request for a command, with a body of <see cref="CommandJson"/>.</summary>
-    public static HttpRequestMessage Execute(Uri node, ReadOnlyMemory<byte> body, int announcedBytesMin) =>
-        Post(node, "/v1/commands", body, "application/json", announcedBytesMin);
+    /// <summary>True if a request may wait for an element.</summary>
+    public static bool MayBlock(CommandRequest request) => !request.IsTransaction && Blocking.Contains(request.Commands[0].Name);
+
+    /// <summary>Guesses the first key of a request, to send it to an owner. A wrong guess only costs a hop.</summary>
+    public static bool TryGuessKey(CommandRequest request, out Key key)
+    {
+        var argument = request.Commands is [var first, ..]
+            ? first.Arguments.ElementAtOrDefault(first.Name.StartsWith("EVAL", StringComparison.OrdinalIgnoreCase) ? 2 : 0)
+            : default;
+        return Key.TryCreate(argument, out key);
+    }
+
+    /// <summary>Creates the HTTP request for commands, with a body of <see cref="CommandJson"/>.</summary>
+    public static HttpRequestMessage Execute(Uri node, CommandRequest request, ReadOnlyMemory<byte> body, int announcedBytesMin)
+    {
+        // The body of a KeyCommand has the database in its key, which earlier releases understand.
+        var query = request.Database == 0 || request.IsOnOneKey ? "" : FormattableString.Invariant($"?database={request.Database}");
+        return Post(node, (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query, body, "application/json", announcedBytesMin);
+    }
 
     /// <summary>Creates the request that publishes a message.</summary>
     public static HttpRequestMessage Publish(Uri node, byte[] channel, ReadOnlyMemory<byte> message, int announcedBytesMin) =>
@@ -42,7 +60,7 @@ internal static class CommandCalls
         {
             Sent.Answered({ Status: HttpStatusCode.OK } answer) => CommandJson.ReadReply(answer.Body)
                 ?? new CommandOutcome.Unknown("The answer is not a reply to a command: check the address."),
-            Sent.Answered({ Problem.Name: "no-such-path" } answer) => new CommandOutcome.Invalid(
+            Sent.Answered(var answer) when IsFromOlderNode(answer) => new CommandOutcome.Invalid(
                 $"The node at {answer.Node} runs a release without this call: upgrade it."
             )
             {
@@ -62,6 +80,12 @@ internal static class CommandCalls
             var failure when failure.AsFailure() is not null => throw ToystoreException.Of("Publishing the message", key: default, failure),
             _ => throw new ToystoreException("The answer is not a number of subscribers: check the address.", mayBeDone: true),
         };
+
+    // The release of level 6 has /v1/commands, but only for one key, and without a database.
+    private static bool IsFromOlderNode(Answer answer) =>
+        answer.Problem.Name == "no-such-path"
+        || answer.Detail.StartsWith("The JSON cannot be read. 'key' is missing.", StringComparison.Ordinal)
+        || answer.Detail.StartsWith("A command takes no query parameters.", StringComparison.Ordinal);
 
     private static string TargetOf(byte[] channel) => "/v1/channels/" + KeyPath.Encode(channel);
 

@@ -74,6 +74,10 @@ internal sealed class MeasuredStore(IToystore inner, ToystoreClientSettings sett
         MeasureAsync(command.Name, () => base.ExecuteAsync(command, cancellationToken));
 
     /// <inheritdoc/>
+    public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        MeasureAsync(request is { IsTransaction: false, Commands: [var only] } ? only.Name : "transaction", () => base.RunAsync(request, cancellationToken));
+
+    /// <inheritdoc/>
     public override ValueTask<long> PublishAsync(
         string channel,
         ReadOnlyMemory<byte> message,

@@ -107,16 +107,16 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
     public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        cancellationToken.ThrowIfCancellationRequested();
-        var (body, onlyReads) = (CommandJson.Of(command), CommandCalls.OnlyReads(command));
-        var sent = await _sender.SendAsync(
-            node => CommandCalls.Execute(node, body, _options.AnnouncedBytesMin),
-            repeatable: onlyReads,
-            _options.Timeout + (CommandCalls.MayBlock(command) ? KeyCommand.WaitMax : TimeSpan.Zero),
-            onlyReads ? cancellationToken : CancellationToken.None,
-            _map.OwnersOf(command.Key)
-        );
-        return CommandCalls.OutcomeOf(sent, onlyReads);
+        return await SendCommandsAsync(command.ToRequest(), CommandJson.Of(command), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return RequestRules.Check(request) is { } problem
+            ? new CommandOutcome.Invalid(problem)
+            : await SendCommandsAsync(request, CommandJson.Of(request), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -202,6 +202,24 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
 
     /// <summary>Closes the connections. Calls in progress end as if their connections had broken.</summary>
     public void Dispose() => _sender.Dispose();
+
+    private async ValueTask<CommandOutcome> SendCommandsAsync(
+        CommandRequest request,
+        ReadOnlyMemory<byte> body,
+        CancellationToken cancellationToken
+    )
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var onlyReads = CommandCalls.OnlyReads(request);
+        var sent = await _sender.SendAsync(
+            node => CommandCalls.Execute(node, request, body, _options.AnnouncedBytesMin),
+            repeatable: onlyReads,
+            _options.Timeout + (CommandCalls.MayBlock(request) ? KeyCommand.WaitMax : TimeSpan.Zero),
+            onlyReads ? cancellationToken : CancellationToken.None,
+            CommandCalls.TryGuessKey(request, out var key) ? _map.OwnersOf(key) : null
+        );
+        return CommandCalls.OutcomeOf(sent, onlyReads);
+    }
 
     private async Task<ClusterStatus?> WhoIsAsync(Uri? door)
     {

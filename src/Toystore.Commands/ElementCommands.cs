@@ -92,7 +92,7 @@ internal static class ElementCommands
                 (object[])
                     [
                         element.Name,
-                        type == CollectionType.SortedSet ? Element.ValueOf(element.Score == 0 ? 0 : element.Score) : element.Value,
+                        StoredValue(element, type),
                         .. hasExpiries
                             ? (object[])[element.ExpiresAt is { } moment ? Math.Max(1, moment.ToUnixTimeMilliseconds()) : 0]
                             : [],
@@ -147,6 +147,19 @@ internal static class ElementCommands
 
     /// <summary>Returns the public name of a collection's type.</summary>
     public static CollectionType TypeOf(KeyType type) => (CollectionType)(type - KeyType.Hash);
+
+    /// <summary>Returns the public form of a stored element.</summary>
+    public static CollectionElement ElementOf(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value, CollectionType type) =>
+        type switch
+        {
+            CollectionType.SortedSet => new CollectionElement(name) { Score = Element.Of([], value.Span).Score },
+            CollectionType.List => new CollectionElement(Encoding.ASCII.GetBytes(Convert.ToHexStringLower(name.Span)), value),
+            _ => new CollectionElement(name, value),
+        };
+
+    /// <summary>Returns the value that is stored for an element.</summary>
+    public static ReadOnlyMemory<byte> StoredValue(CollectionElement element, CollectionType type) =>
+        type == CollectionType.SortedSet ? Element.ValueOf(element.Score == 0 ? 0 : element.Score) : element.Value;
 
     private static Reply Read(Keyspace keys, Words request)
     {
@@ -239,17 +252,7 @@ internal static class ElementCommands
             .. namesAndValues
                 .Select(static part => ((Reply.Bulk)part).Bytes)
                 .Chunk(2)
-                .Select(pair =>
-                    type switch
-                    {
-                        CollectionType.SortedSet => new CollectionElement(pair[0]) { Score = Element.Of([], pair[1].Span).Score },
-                        CollectionType.List => new CollectionElement(
-                            Encoding.ASCII.GetBytes(Convert.ToHexStringLower(pair[0].Span)),
-                            pair[1]
-                        ),
-                        _ => new CollectionElement(pair[0], pair[1]),
-                    }
-                ),
+                .Select(pair => ElementOf(pair[0], pair[1], type)),
         ];
 
     private static CollectionElement EntryOf(Reply entry) =>

@@ -1,103 +1,138 @@
+using System.Diagnostics;
 using Toystore.Core;
-using Toystore.Core.Placement;
 
 namespace Toystore.Commands;
 
 /// <summary>
-/// Runs a command for an <see cref="InMemoryToystore"/>: copies its key into a keyspace, and back if it has changed. A command therefore
-/// takes time in proportion to its collection. The store finds this class by name, holds its lock, and answers every call at once.
+/// Runs commands for an <see cref="InMemoryToystore"/> as a leader does: on a keyspace, again and again until they have all their keys.
+/// The store finds this class by name, holds its lock, and answers every call at once.
 /// </summary>
-internal sealed class InMemoryCommands : IInMemoryCommands
+internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryCommands, ICommandRunner
 {
     private const long CollectionBytesMax = 1L << 30;
 
-    private static readonly ElementReadOptions FirstPage = new() { Limit = ElementReadOptions.LimitMax };
-    private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
-    private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
+    private static readonly Reply NoServer = new Reply.Error("ERR InMemoryToystore has no server commands: test this with a real node.");
 
     private readonly NodeRandom _random = new(1);
+    private readonly InMemoryKeys _stored = new(store);
 
     /// <inheritdoc/>
-    public (CommandOutcome Outcome, TimeSpan Wait) Run(InMemoryToystore store, KeyCommand command, DateTimeOffset now)
+    public InMemoryAttempt Run(CommandRequest request)
     {
         try
         {
-            var (request, keys) = (
-                SingleKeyCommands.RequestOf(command),
-                new Keyspace(now, _random, new KeyspaceLimits(store.ValueBytesMax, CollectionBytesMax))
-            );
-            if (request.Command!.Group == "stream")
+            var parsed = ParsedRequest.Of(request);
+            if (parsed.Transaction is { } transaction)
             {
-                throw new CommandException("ERR InMemoryToystore has no streams: test them with a real node.");
+                return new InMemoryAttempt(parsed.OutcomeOf(Run(transaction, keys => keys.RunAll(transaction))));
             }
 
-            var wait = request.Command.WaitsFor?.Invoke(request);
-            Load(store, keys, command.Key);
-            var (loaded, reply) = (keys.Journal.Count, keys.Run(request));
-            if (keys.Journal.Count > loaded)
+            Words words = parsed.Commands[0];
+            var wait = words.Command!.WaitsFor?.Invoke(words);
+            if (wait is not null && words.Command.BeforeWaitingAsync is { } prepare)
             {
-                Save(store, keys, command.Key);
+                words = InMemoryKeys.ResultOf(prepare(this, words));
             }
 
-            return (
-                SingleKeyCommands.OutcomeOf(reply),
-                reply is Reply.Null or Reply.NullArray && wait is { } time
-                    ? (time > TimeSpan.Zero ? time : TimeSpan.MaxValue)
-                    : TimeSpan.Zero
-            );
+            var outcome = parsed.OutcomeOf(Run(words));
+            if (outcome is not CommandOutcome.Nothing || wait is not { } time)
+            {
+                return new InMemoryAttempt(outcome);
+            }
+
+            var again = request with { Commands = [new ToystoreCommand(words.Text(0), [.. words.Kept().All.Skip(1)])] };
+            return new InMemoryAttempt(outcome, again, time > TimeSpan.Zero ? time : TimeSpan.MaxValue);
         }
         catch (CommandException problem)
         {
-            return (SingleKeyCommands.OutcomeOf(problem.Reply), TimeSpan.Zero);
+            return new InMemoryAttempt(CommandOutcomes.Of(problem.Reply));
         }
     }
 
-    private static void Load(InMemoryToystore store, Keyspace keys, Key key)
-    {
-        keys.Open(new OpenKey(key, new KeyContent((Now(store.GetAsync(key, LastRead)) as ReadOutcome.Found)?.Values[^1])));
-        for (
-            var options = FirstPage;
-            Now(store.GetElementsAsync(key, options)) is ElementReadOutcome.Page page;
-            options = options with { After = page.Next }
-        )
+    /// <inheritdoc/>
+    public ElementReadOutcome ReadStream(Key key, ElementReadOptions options) =>
+        Run(ElementCommands.ToRead(key, options)) switch
         {
-            keys.Run(ElementCommands.ToAdd(key, page.Type, page.Elements, new ElementWriteOptions { ExpiresAt = page.ExpiresAt }));
-            if (page.Next is null)
+            Reply.Error error => new ElementReadOutcome.Invalid(error.Detail),
+            var reply => (ElementReadOutcome?)ElementCommands.PageOf(reply, options.IsRaw) ?? new ElementReadOutcome.NotFound(),
+        };
+
+    /// <inheritdoc/>
+    ValueTask<Reply> ICommandRunner.RunAsync(Words request) => new(Run(request));
+
+    private static IEnumerable<Key> KeysOf(Words request)
+    {
+        foreach (var index in request.Command!.KeysOf(request))
+        {
+            if (request.TryKey(index, out var key))
             {
-                return;
+                yield return key;
             }
         }
     }
 
-    private static void Save(InMemoryToystore store, Keyspace keys, Key key)
-    {
-        if (keys[key].Content is { Type: KeyType.None or KeyType.String, String: var text })
-        {
-            _ = text is { } value ? Now(store.PutAsync(key, value, LastWrite)) : Now(store.DeleteAsync(key, LastWrite));
-            return;
-        }
+    private Reply Run(Words request) => Run([request], keys => keys.Run(request));
 
-        for (
-            var options = FirstPage;
-            ElementCommands.PageOf(keys.Run(ElementCommands.ToRead(key, options)), isRaw: false) is { } page;
-            options = options with { After = page.Next }
-        )
+    private Reply Run(IEnumerable<Words> requests, Func<Keyspace, Reply> run)
+    {
+        var limits = new KeyspaceLimits(store.ValueBytesMax, CollectionBytesMax);
+        var keys = new Keyspace(IHasClock.Of(store).GetUtcNow(), _random, limits) { SpansSlots = true };
+        var (seed, results) = (_random.Next(), new QueryResults(limits.ReplyBytesMax));
+        try
         {
-            Now(
-                store.AddElementsAsync(
-                    key,
-                    page.Type,
-                    page.Elements,
-                    new ElementWriteOptions { Replaces = options.After is null, ExpiresAt = page.ExpiresAt }
-                )
-            );
-            if (page.Next is null)
+            _stored.Open(keys, requests.SelectMany(KeysOf));
+            while (true)
             {
-                return;
+                try
+                {
+                    keys.BeginJob(seed);
+                    keys.UseResults(results);
+                    var reply = run(keys);
+                    _stored.Save(keys);
+                    return reply;
+                }
+                catch (KeysNeededException needed)
+                {
+                    keys.UndoTo(0);
+                    _stored.Open(keys, needed.Keys);
+                }
+                catch (QueryNeededException needed)
+                {
+                    keys.UndoTo(0);
+                    Answer(needed.Query, results);
+                }
             }
+        }
+        finally
+        {
+            keys.End();
         }
     }
 
-    private static T Now<T>(ValueTask<T> call) =>
-        call.IsCompleted ? call.Result : throw new InvariantException("a store in memory answers at once");
+    private void Answer(Query query, QueryResults results)
+    {
+        switch (query)
+        {
+            case Query.MoreKeys(var listing, _):
+                Complete(listing);
+                break;
+            case Query.AllKeys(var listings):
+                Complete(listings[0]);
+                break;
+            case Query.Counts counts:
+                results.Add(counts);
+                break;
+            case Query.Server asked:
+                results.Add(asked with { Result = NoServer });
+                break;
+            case Query.Audit audit:
+                results.Add(audit);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private void Complete(KeyListing listing) =>
+        listing.ExtendAsync(long.MaxValue, async options => (ListOutcome.Page)await store.ListAsync(options)).GetAwaiter().GetResult();
 }

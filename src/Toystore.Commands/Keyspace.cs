@@ -161,6 +161,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     public long DeliveriesMax(Collection stream) => _collectionLimit.DeliveriesMax(stream);
 
     /// <summary>Runs the commands of a transaction, and returns their replies; an error, with all undone, if it exceeds a limit.</summary>
+    /// <remarks>The other commands stay applied when one fails, unless the transaction is <see cref="AllOrNothing"/>.</remarks>
     public Reply RunAll(IReadOnlyList<Words> requests)
     {
         var (replies, mark) = (new Reply[requests.Count], _journal.Count);
@@ -173,6 +174,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             {
                 UndoTo(mark);
                 return replies[index];
+            }
+
+            if (AllOrNothing.RollbackAfter(requests, replies, index) is { } rollback)
+            {
+                UndoTo(mark);
+                return rollback;
             }
 
             JoinLast(mark);

@@ -163,6 +163,9 @@ internal static class RequestRights
 /// <param name="Word">The index of the database, key, channel or option that is not allowed; 0 if the request does not name it.</param>
 internal readonly record struct Denial(DenialKind Kind, int Word)
 {
+    /// <summary>The beginning of the error for a script.</summary>
+    public const string InScript = "ERR ACL failure in script:";
+
     /// <summary>True unless the request is allowed.</summary>
     public bool IsThere => Kind != DenialKind.None;
 
@@ -184,7 +187,7 @@ internal readonly record struct Denial(DenialKind Kind, int Word)
 
     /// <summary>Returns the error for a script.</summary>
     public Reply.Error ToScriptError(Permit permit, Right right, Words request) =>
-        ToError("ERR ACL failure in script:", permit, right, request);
+        ToError(InScript, permit, right, request);
 
     private Reply.Error ToError(string start, Permit permit, Right right, Words request) =>
         new(

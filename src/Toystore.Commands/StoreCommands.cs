@@ -31,6 +31,7 @@ internal static class StoreCommands
                 .. In("scripting", Scripts.EvalCommands.All),
                 .. NodeCommands.All,
                 .. ElementCommands.All,
+                .. AllOrNothing.All,
             ]
     ).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
 

@@ -53,6 +53,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on a small collection is stored in the record of its key.</summary>
     public const int OfPackedCollections = 7;
 
+    /// <summary>The level from which leaders run transactions that have conditions, and that roll back after an error.</summary>
+    public const int OfRollbacks = 7;
+
     /// <summary>The newest level that this release knows.</summary>
     public const int Newest = 7;
 

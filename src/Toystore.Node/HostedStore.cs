@@ -89,6 +89,10 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         Store.ExecuteAsync(command, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
+    public ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        Store.RunAsync(request, cancellationToken).ThenOnPool();
+
+    /// <inheritdoc/>
     public ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>
         Store.PublishAsync(channel, message, cancellationToken).ThenOnPool();
 

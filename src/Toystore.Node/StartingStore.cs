@@ -97,6 +97,15 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         );
 
     /// <inheritdoc/>
+    public ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        WriteAsync(
+            _ => node.RunAsync(request, cancellationToken),
+            static outcome => outcome is CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable },
+            timeout,
+            cancellationToken
+        );
+
+    /// <inheritdoc/>
     public async ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
     {
         await WaitAsync(timeout, cancellationToken);

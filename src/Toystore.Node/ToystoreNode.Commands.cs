@@ -9,7 +9,7 @@ using Toystore.Node.Routing;
 
 namespace Toystore.Node;
 
-/// <content>Commands on one key, and channels: what Redis clients do, for callers of <see cref="IToystore"/>.</content>
+/// <content>Commands, transactions and channels: what Redis clients do, for callers of <see cref="IToystore"/>.</content>
 public sealed partial class ToystoreNode
 {
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromSeconds(1);
@@ -18,27 +18,28 @@ public sealed partial class ToystoreNode
     internal MarkedCaches? Caches => _node?.Engine?.Caches;
 
     /// <inheritdoc/>
-    public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
+    public ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
+        return RunAsync(command.ToRequest(), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var request = SingleKeyCommands.RequestOf(command);
-            using var ticket = Caches?.Begin(request.Command!, request);
-            await (ticket?.WaitAsync() ?? Task.CompletedTask);
-            var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
-            var store = Job.CommandOf(request);
-            var readsAtLeader = !store.IsWrite && keys.PathOf(store, request) == CommandPath.Leader;
-            var reply =
-                readsAtLeader && CommandsFor(writes: false, out _) is { } commands
-                    ? await commands.RunAsync(new Job([request.Kept()]), isSingle: true)
-                    : await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
-            return SingleKeyCommands.OutcomeOf(reply);
+            var parsed = ParsedRequest.Of(request);
+            var reply = parsed.Transaction is { } transaction
+                ? await RunTransactionAsync(new Job(transaction) { IsTransaction = true, User = request.User }, parsed.Name)
+                : await RunAloneAsync(parsed.Commands[0], request.IsOnOneKey, cancellationToken);
+            return parsed.OutcomeOf(reply);
         }
         catch (CommandException problem)
         {
-            return SingleKeyCommands.OutcomeOf(problem.Reply);
+            return CommandOutcomes.Of(problem.Reply);
         }
     }
 
@@ -72,6 +73,39 @@ public sealed partial class ToystoreNode
         finally
         {
             Listeners.Remove(ChannelKind.Channel, name, listener);
+        }
+    }
+
+    private async ValueTask<Reply> RunAloneAsync(WordList request, bool isOnOneKey, CancellationToken cancellationToken)
+    {
+        var command = Job.CommandOf(request);
+        using var ticket = Caches?.Begin(command, request);
+        await (ticket?.WaitAsync() ?? Task.CompletedTask);
+        var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
+        var readsAtLeader = !command.IsWrite && keys.PathOf(command, request) == CommandPath.Leader;
+        return readsAtLeader && CommandsFor(writes: false, out _) is { } commands
+            ? await commands.RunAsync(new Job([request]), isSingle: isOnOneKey)
+            : await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
+    }
+
+    private async ValueTask<Reply> RunTransactionAsync(Job job, string name)
+    {
+        var tickets = job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>().ToList();
+        try
+        {
+            await Task.WhenAll(tickets.Select(static ticket => ticket.WaitAsync()));
+            if (FindCommands(job.IsWrite, out var problem) is not { } commands)
+            {
+                return problem!;
+            }
+
+            return commands.Level < ClusterLevel.OfRollbacks
+                ? Errors.NeedsLevel("transactions and scripts over HTTP and IToystore", ClusterLevel.OfRollbacks, commands.Level)
+                : await commands.RunAsync(job, name: name);
+        }
+        finally
+        {
+            tickets.ForEach(static ticket => ticket.Dispose());
         }
     }
 

@@ -69,7 +69,7 @@ internal sealed class CollectionStore(
         {
             Reply.Integer(var changed) => new ElementWriteOutcome.Done((int)changed),
             _ when reply == Errors.TooLong => new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, ElementRules.TooLarge),
-            Reply.Error error => SingleKeyCommands.FailureOf(error),
+            Reply.Error error => CommandOutcomes.FailureOf(error),
             _ => throw new InvariantException($"{reply} is no reply to a write of elements"),
         };
 

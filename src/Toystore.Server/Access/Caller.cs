@@ -114,7 +114,8 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
     public async ValueTask<bool> KeepAsync(AuditEntry entry) =>
         access.Node?.Audit is not { } log || await log.KeepAsync(entry) || !log.IsStrict;
 
-    private string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
+    /// <summary>The message for a caller that has become a stranger.</summary>
+    public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
 
     private Judged Judge()
     {

@@ -147,7 +147,7 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
     {
         try
         {
-            var request = SingleKeyCommands.RequestOf(command);
+            var request = ParsedRequest.Of(command.ToRequest()).Commands[0];
             var right = Rights.Of(request.Command!.Name);
             var use = right.FirstUse(request);
             if (Refusal(right, command.Key, use) is { } problem)
@@ -167,7 +167,32 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
         }
         catch (CommandException invalid)
         {
-            return SingleKeyCommands.OutcomeOf(invalid.Reply);
+            return CommandOutcomes.Of(invalid.Reply);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var commands = ParsedRequest.Of(request).Commands;
+            caller.RequireCommands(commands, request.IsTransaction);
+            if (!request.IsTransaction && commands[0].Command!.Waits(commands[0]))
+            {
+                return await WaitAsync(request, commands[0], cancellationToken);
+            }
+
+            var hasScript = commands.Any(static each => each.Command!.IsScript);
+            return await store.RunAsync(hasScript ? request with { User = caller.UserOfScripts() } : request, cancellationToken);
+        }
+        catch (NotAllowedException refusal) when (!throws)
+        {
+            return new CommandOutcome.Invalid(refusal.Message) { IsDenied = new(!refusal.IsUnlogged) };
+        }
+        catch (CommandException invalid)
+        {
+            return CommandOutcomes.Of(invalid.Reply);
         }
     }
 
@@ -215,6 +240,19 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
 
     // The outcome of a conditional write tells whether there is a value.
     private static KeyUse UseOf(WriteOptions? options) => options?.Precondition is null ? KeyUse.Write : KeyUse.Both;
+
+    private async ValueTask<CommandOutcome> WaitAsync(CommandRequest request, Words words, CancellationToken cancellationToken)
+    {
+        using var lease = new RightLease(caller, permit => !permit.DenialOf(words).IsThere, cancellationToken);
+        try
+        {
+            return await store.RunAsync(request, lease.Token);
+        }
+        catch (OperationCanceledException) when (lease.Token.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw new NotAllowedException($"{caller.Name} lost the right to this command while it was waiting.");
+        }
+    }
 
     private string? Refusal(Right right, Key key, KeyUse use, WriteOptions? options = null)
     {

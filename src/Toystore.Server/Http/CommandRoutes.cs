@@ -3,22 +3,25 @@ using System.Text;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Toystore.Commands;
+using Toystore.Core;
 
 namespace Toystore.Server.Http;
 
-/// <summary>The routes <c>/v1/commands</c>, which runs a Redis command on one key, and <c>/v1/channels/{name}</c>.</summary>
+/// <summary>The routes <c>/v1/commands</c>, <c>/v1/transactions</c> and <c>/v1/channels/{name}</c>.</summary>
 internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, EventStreams streams)
 {
+    private const string Example = """{"command":"HINCRBY","key":"stock","arguments":["eggs",1]}""";
+
     private static readonly CommandOutcome NoRoom = new CommandOutcome.NotDone(
         NotDoneReason.Overloaded,
         "This node has no memory for another large value now."
     );
 
-    /// <summary>Answers a request to run a command.</summary>
-    public ValueTask HandleCommand(HttpContext context, Target target) =>
+    /// <summary>Answers a request to run a command or a transaction.</summary>
+    public ValueTask HandleCommand(HttpContext context, Target target, bool isTransaction) =>
         !HttpMethods.IsPost(context.Request.Method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
-        : !target.Query.IsEmpty ? Answer.Problem(context, Problem.Invalid("A command takes no query parameters."))
-        : WithBodyAsync(context, CollectionRoutes.BodyBytesMax(options), body => ExecuteAsync(context, body));
+        : !target.Query.IsEmpty ? Answer.Problem(context, Problem.Invalid("The only query parameter here is 'database'."))
+        : WithBodyAsync(context, CollectionRoutes.BodyBytesMax(options), body => ExecuteAsync(context, body, isTransaction));
 
     /// <summary>Answers a request to publish to a channel, or to subscribe to it.</summary>
     public ValueTask HandleChannel(HttpContext context, Target target, ReadOnlySpan<char> nameText)
@@ -43,6 +46,25 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     private static long BytesOf(CommandOutcome reply) =>
         reply is CommandOutcome.Many(var items) ? items.Sum(BytesOf) : (reply as CommandOutcome.Text)?.Bytes.Length ?? 0;
 
+    private static (long PaddedBytes, bool IsWrite) CostOf(CommandRequest request)
+    {
+        try
+        {
+            var parsed = ParsedRequest.Of(request);
+            return (parsed.PaddedBytes, parsed.IsWrite || request.IsTransaction);
+        }
+        catch (CommandException)
+        {
+            return default; // the store reports the problem
+        }
+    }
+
+    // An application's own store may implement only ExecuteAsync.
+    private ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken) =>
+        request is { IsOnOneKey: true, Commands: [{ Expected: null, ContentType: null } only] }
+            ? store.ExecuteAsync(new KeyCommand(only.Name, Key.From(only.Arguments[0]), [.. only.Arguments.Skip(1)]), cancellationToken)
+            : store.RunAsync(request, cancellationToken);
+
     private async ValueTask WithBodyAsync(HttpContext context, int bytesMax, Func<byte[], ValueTask> handle)
     {
         if (RequestBody.IsTooLarge(context.Request, bytesMax))
@@ -62,7 +84,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         );
     }
 
-    private async ValueTask ExecuteAsync(HttpContext context, byte[] body)
+    private async ValueTask ExecuteAsync(HttpContext context, byte[] body, bool isTransaction)
     {
         using var turn = await rooms.Jobs.TakeAsync(body.Length);
         if (!turn.IsThere)
@@ -71,27 +93,28 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             return;
         }
 
-        if (CommandJson.ReadCommand(body, out var problem) is not { } command)
+        var request = isTransaction ? CommandJson.ReadTransaction(body, out var problem) : CommandJson.ReadCommand(body, out problem);
+        if (request is null)
         {
-            var example = """{"command":"HINCRBY","key":"stock","arguments":["eggs",1]}""";
+            var example = isTransaction ? $$"""{"commands":[{{Example}}]}""" : Example;
             await Answer.Problem(context, Problem.Invalid($"{problem} Send, for example, {example}."));
             return;
         }
 
-        var (padded, isWrite) = SingleKeyCommands.CostOf(command);
+        var (padded, isWrite) = CostOf(request);
         using var padding = await rooms.Writes.TakeAsync(
             Math.Min(padded, options.ValueBytesMax),
             cancellationToken: context.RequestAborted
         );
-        var outcome = padding.IsThere ? await store.ExecuteAsync(command, context.RequestAborted) : NoRoom;
+        var outcome = padding.IsThere ? await RunAsync(request, context.RequestAborted) : NoRoom;
 
         // The reply to a write is sent whatever its size, since it may hold what was popped.
         using var place = await rooms.Reads.TakeAsync(isWrite ? 0 : 2 * BytesOf(outcome), cancellationToken: context.RequestAborted);
         outcome = place.IsThere ? outcome : NoRoom;
         await (
-            outcome.AsFailure() is { } failure
-                ? Answer.Problem(context, Problem.Of(failure))
-                : CollectionRoutes.Json(context, CommandJson.Of(outcome))
+            outcome is CommandOutcome.Invalid { IsDenied.Value: true } denied ? Answer.Problem(context, Problem.NotAllowed(denied.Problem))
+            : outcome.AsFailure() is { } failure ? Answer.Problem(context, Problem.Of(failure))
+            : CollectionRoutes.Json(context, CommandJson.Of(outcome))
         );
     }
 

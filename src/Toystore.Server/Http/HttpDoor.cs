@@ -112,32 +112,40 @@ internal sealed class HttpDoor(
 
     private ValueTask Versioned(HttpContext context, Target target, ReadOnlySpan<char> path, Caller caller)
     {
+        var database = 0;
+        if (IsAboutKeys(path) && !DatabaseParameter.TryTake(context.Request, ref target, out database))
+        {
+            return Answer.Problem(context, DatabaseParameter.Invalid);
+        }
+
         if (path.StartsWith("keys/", StringComparison.Ordinal))
         {
-            var its = StoreOf(caller, context);
+            var its = StoreOf(caller, context).InDatabase(database);
             return (its == store ? _keys : new KeyRoutes(its, options, rooms, time)).Handle(context, target, path[5..]);
         }
 
         if (path is "keys")
         {
             NoteExport(context, caller);
-            return new ListRoute(StoreOf(caller, context)).Handle(context, target);
+            return new ListRoute(StoreOf(caller, context).InDatabase(database)).Handle(context, target);
         }
 
         if (path is "watch")
         {
-            return new WatchRoute(new GuardedStore(store, caller, throws: true), _streams).HandleAsync(context, target);
+            return new WatchRoute(new GuardedStore(store, caller, throws: true).InDatabase(database), _streams).HandleAsync(context, target);
         }
 
-        if (path is "commands" || path.StartsWith("channels/", StringComparison.Ordinal))
+        if (path is "commands" or "transactions" || path.StartsWith("channels/", StringComparison.Ordinal))
         {
-            var routes = new CommandRoutes(new GuardedStore(store, caller, throws: true), options, rooms, _streams);
-            return path is "commands" ? routes.HandleCommand(context, target) : routes.HandleChannel(context, target, path[9..]);
+            var routes = new CommandRoutes(new GuardedStore(store, caller, throws: true).InDatabase(database), options, rooms, _streams);
+            return path is "commands" or "transactions"
+                ? routes.HandleCommand(context, target, isTransaction: path is "transactions")
+                : routes.HandleChannel(context, target, path[9..]);
         }
 
         if (path.StartsWith("collections/", StringComparison.Ordinal))
         {
-            return new CollectionRoutes(StoreOf(caller, context), options, rooms).Handle(context, target, path[12..]);
+            return new CollectionRoutes(StoreOf(caller, context).InDatabase(database), options, rooms).Handle(context, target, path[12..]);
         }
 
         if (path.StartsWith("backup", StringComparison.Ordinal) && cluster.Node is { } node)
@@ -155,6 +163,11 @@ internal sealed class HttpDoor(
             : path is "openapi.json" ? Page.OpenApi.Handle(context)
             : Answer.Problem(context, Problem.NoSuchPath);
     }
+
+    private static bool IsAboutKeys(ReadOnlySpan<char> path) =>
+        path.StartsWith("keys/", StringComparison.Ordinal)
+        || path.StartsWith("collections/", StringComparison.Ordinal)
+        || path is "keys" or "watch" or "commands" or "transactions";
 
     // Users may change while a request waits for its body, or for the node's first topology.
     private IToystore StoreOf(Caller caller, HttpContext context)

@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Routing;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 

@@ -42,8 +42,7 @@ internal static class RequestGuard
 
         command.Calls.Reject();
         var right = command.Right.For(request);
-        var entry = denial.IsOfWord ? caller.Entry(right, "refused", request.Word(denial.Word)) : caller.Entry(right.Name, "refused");
-        caller.Access.Refuse(entry, denial.Reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
+        caller.LogRefusal(denial, right, request, isQueued);
         var error = denial.ToError(permit, right, request);
         return command.Name == "exec" ? new Reply.Error($"EXECABORT Transaction discarded because of: {error.Text}") : error;
     }
@@ -51,26 +50,13 @@ internal static class RequestGuard
     /// <summary>Logs the use of keys by a request that is about to run. Returns an error if it must not, since a line is missing.</summary>
     public static Reply? LogUse(this Caller caller, Command command, Words request)
     {
-        if (caller.DataAudit is not { } audit || command.IsForStrangers)
+        if (caller.DataAudit is null || command.IsForStrangers)
         {
             return null;
         }
 
-        var right = command.Right.For(request);
-        var (use, isKept) = (right.FirstUse(request), !UsesUnnamed(command) || caller.Log(caller.Entry(right.Name, "allowed")));
-        foreach (var index in command.KeysOf(request))
-        {
-            isKept &= !audit.Covers(request.Word(index), use) || caller.Log(caller.Entry(right, "allowed", request.Word(index)));
-            use = right.Others;
-        }
-
-        return isKept ? null : Unlogged;
+        return caller.TryLogUse(command.Right.For(request), request, command.KeysOf(request), UsesUnnamed(command)) ? null : Unlogged;
     }
-
-    /// <summary>
-    /// Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.
-    /// </summary>
-    public static string? UserOfScripts(this Caller caller) => caller.Permit is { IsUnrestricted: true } ? null : caller.Name;
 
     private static Denial DenialOf(Permit permit, Command command, Words request)
     {
