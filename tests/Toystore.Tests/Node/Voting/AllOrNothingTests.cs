@@ -1,0 +1,65 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>Transactions that roll back, sent to a leader at another node. Their two keys have no owner in common.</summary>
+public sealed class AllOrNothingTests
+{
+    [Fact]
+    public void Errors_and_failed_conditions_reach_the_sender_and_leave_nothing_behind() =>
+        Run(
+            async (cluster, a, b) =>
+            {
+                var set = ToystoreCommand.Of("SET", a, "v") with { ContentType = "text/plain" };
+                var add = ToystoreCommand.Of("SADD", b, "m");
+                var wrongType = await CommitAsync(cluster, set, add, ToystoreCommand.Of("INCR", b));
+                Assert.True(Assert.IsType<CommandOutcome.Invalid>(wrongType).IsWrongType);
+                var imitated = await CommitAsync(cluster, set, add, ToystoreCommand.Of("EVAL", "return {err='UNKNOWN item'}", 0));
+                Assert.Equal(new CommandOutcome.Invalid("UNKNOWN item"), imitated);
+                var unexpected = await CommitAsync(cluster, set, add with { Expected = new CommandOutcome.Number(0) });
+                Assert.Equal(new CommandOutcome.ConditionFailed(1), unexpected);
+                Assert.Equal("[0 0]", await cluster.ExecAsync(0, $"exists {a}", $"exists {b}"));
+
+                Assert.IsType<CommandOutcome.Many>(await CommitAsync(cluster, set, add));
+                Assert.Equal("text/plain", Assert.IsType<ReadOutcome.Found>(await cluster[5].GetAsync(a)).Values[0].ContentType);
+            }
+        );
+
+    [Fact]
+    public void Merging_writes_are_refused_together_without_a_majority() =>
+        Run(
+            async (cluster, a, b) =>
+            {
+                cluster.Part(0, 1, 2, 4);
+                var (first, second) = (ToystoreCommand.Of("SADD", a, "m"), ToystoreCommand.Of("SADD", b, "m"));
+                Assert.IsType<CommandOutcome.NotDone>(await CommitAsync(cluster, first, second));
+                Assert.IsType<CommandOutcome.NotDone>(await CommitAsync(cluster, second));
+                cluster.Heal();
+                await cluster.PassAsync(10_000);
+                Assert.Equal("[0 0]", await cluster.ExecAsync(0, $"exists {a}", $"exists {b}"));
+            }
+        );
+
+    [Fact]
+    public void A_cluster_with_older_members_asks_for_its_upgrade() =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.OfRollbacks - 1 }, async cluster =>
+        {
+            var refusal = Assert.IsType<CommandOutcome.Invalid>(await CommitAsync(cluster, ToystoreCommand.Of("INCR", "n")));
+            Assert.Contains("level 7 is needed", refusal.Problem, StringComparison.Ordinal);
+        });
+
+    private static async Task<CommandOutcome> CommitAsync(TestCluster cluster, params ToystoreCommand[] commands)
+    {
+        var parsed = ParsedRequest.Of(new CommandRequest(commands) { IsTransaction = true });
+        return parsed.OutcomeOf(await cluster.Nodes[2].Engine.Commands.RunAsync(new Job(parsed.Transaction!) { IsTransaction = true }));
+    }
+
+    private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>
+        TestCluster.Run(VotingWorld.Five with { Members = 7, Level = ClusterLevel.Newest }, cluster =>
+            scenario(cluster, cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 5, 6))
+        );
+}
