@@ -94,14 +94,7 @@ public sealed partial class ToystoreNode
         try
         {
             await Task.WhenAll(tickets.Select(static ticket => ticket.WaitAsync()));
-            if (FindCommands(job.IsWrite, out var problem) is not { } commands)
-            {
-                return problem!;
-            }
-
-            return commands.Level < ClusterLevel.OfRollbacks
-                ? Errors.NeedsLevel("transactions and scripts over HTTP and IToystore", ClusterLevel.OfRollbacks, commands.Level)
-                : await commands.RunAsync(job, name: name);
+            return FindCommands(job.IsWrite, out var problem) is { } commands ? await commands.RunAsync(job, name: name) : problem!;
         }
         finally
         {

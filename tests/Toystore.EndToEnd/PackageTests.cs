@@ -26,6 +26,12 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         var cart = await store.UpdateAsync("cart", _ => new Cart("eggs"), Json.Default.Cart);
         await cache.SetStringAsync("tea", "3");
         await using var held = await services.GetRequiredService<ToystoreLockProvider>().CreateLock("l").AcquireAsync();
+        foreach (var each in (IToystore[])[store, new InMemoryToystore()])
+        {
+            await each.CreateTransaction().IfAbsent("order").Set("order", new Cart("milk"), Json.Default.Cart).CommitAsync();
+            Console.Write($"{await each.EvaluateAsync("return cjson.decode(redis.call('GET', KEYS[1])).Item", ["order"])} ");
+        }
+
         Console.Write($"{cart.Item} {await store.IncrementAsync("n")} {await cache.GetStringAsync("tea")} ");
         Console.WriteLine($"{await store.ExistsAsync("c:tea")} {held.FencingToken}");
 
@@ -180,7 +186,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 )
                 .EndAsync(Cancel);
 
-        Assert.Equal("eggs 1 3 True 1\n", (await RunAsync(secret)).Expect(0).Output);
+        Assert.Equal("milk milk eggs 1 3 True 1\n", (await RunAsync(secret)).Expect(0).Output);
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);
     }
 

@@ -127,6 +127,9 @@ internal sealed class ScriptedToystore : IToystore
             : new CommandOutcome.Nothing();
     }
 
+    public ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        ExecuteAsync(KeyCommand.Of(request.Commands[0].Name, Key.From(request.Commands[0].Arguments[0])), cancellationToken);
+
     public async ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
     {
         await Enter(null, cancellationToken);

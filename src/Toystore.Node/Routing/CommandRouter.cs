@@ -140,7 +140,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
 
     private Reply.Error? Problem(Job job) =>
         Level < ClusterLevel.OfCollections ? Errors.NeedsLevel("collections, transactions and scripts", ClusterLevel.OfCollections, Level)
-        : Level < job.Level ? Errors.NeedsRedis8(Level)
+        : Level < job.Level ? Errors.NeedsLevel("this command", job.Level, Level)
         : parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt)
         : null;
 

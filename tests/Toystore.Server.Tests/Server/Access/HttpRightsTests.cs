@@ -37,7 +37,13 @@ public sealed class HttpRightsTests
                 var (keys, alike) = request.Contains("/v1/backup", StringComparison.Ordinal) ? ("~*", " -toy|restore") : ("~k &v", "");
                 await server.SetAsync("u", right == "none" ? "" : $"~* &* +@all -{right}{alike}");
                 var without = await server.SendAsync("u", request, BodyOf(request));
-                await server.SetAsync("u", right == "none" ? "" : $"{keys} +{right}{(request == "PUT /v1/collections/k" ? " +del" : "")}");
+                var further = request switch
+                {
+                    "PUT /v1/collections/k" => " +del",
+                    "POST /v1/transactions" => " +multi +incr",
+                    _ => "",
+                };
+                await server.SetAsync("u", right == "none" ? "" : $"{keys} +{right}{further}");
                 var with = await server.SendAsync("u", request, BodyOf(request));
                 Assert.Equal((request, right != "none", false), (request, without.Status == 403, with.Status is 400 or 401 or 403 or 500));
                 Assert.True(
@@ -301,6 +307,7 @@ public sealed class HttpRightsTests
         request switch
         {
             "POST /v1/commands" => new StringContent("""{"command":"INCRBY","key":"k","arguments":[1]}"""),
+            "POST /v1/transactions" => new StringContent("""{"commands":[{"command":"INCR","key":"k"}]}"""),
             "POST /" => new FormUrlEncodedContent([new("key", "k"), new("value", "v")]),
             "POST /v1/collections/k" or "PUT /v1/collections/k" => new StringContent("""{"type":"set","elements":[{"name":"m"}]}"""),
             "DELETE /v1/collections/k" => new StringContent("""{"names":["m"]}"""),
