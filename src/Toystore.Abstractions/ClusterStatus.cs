@@ -6,7 +6,7 @@ namespace Toystore;
 /// <param name="Cluster">The cluster id.</param>
 /// <param name="Epoch">The epoch of the topology in force.</param>
 /// <param name="Asked">The id of the node that answers.</param>
-/// <param name="Healthy">True if every member answered and none reports a problem.</param>
+/// <param name="Healthy">True if every member answered, and none reports a problem or a wrong clock.</param>
 /// <param name="Summary">The state of the cluster in one sentence, and what to do if something is wrong.</param>
 /// <param name="N">The configured number of copies of each key.</param>
 /// <param name="Copies">The number of copies kept: fewer than configured while the cluster has fewer members.</param>
@@ -38,6 +38,10 @@ public sealed record ClusterStatus(
 
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
+
+    /// <summary>Problems with their remedies, the most urgent first; null if there are none, or the node does not report them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ClusterProblem>? Problems { get; init; }
 
     /// <summary>Configuration problems with their remedies; null if there are none. They do not affect <see cref="Healthy"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -109,6 +113,9 @@ public sealed record MemberStatus(
     /// report it.
     /// </summary>
     public LinkStatus? Link { get; init; }
+
+    /// <summary>True if the member has a problem, or a clock that may be wrong.</summary>
+    internal bool IsTroubled => (Problem ?? Node?.Problem) is not null || Node?.Clock is { IsCorrected: true } or { IsDisputed: true };
 }
 
 /// <summary>
@@ -272,6 +279,10 @@ public sealed record NodeStatus(
     /// <summary>The number of open connections to the node's HTTP port; null if the node does not count them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? HttpClients { get; init; }
+
+    /// <summary>The measurements from which problems are detected; null if the node does not report them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeVitals? Vitals { get; init; }
 
     /// <summary>The node's clock; null if the node does not report it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -18,6 +18,9 @@ internal sealed class TrustedAuthorities(X509Certificate2Collection authorities,
 
     private readonly X509Certificate2Collection _authorities = authorities;
 
+    /// <summary>The authority that expires last. The others may be old ones that are being replaced.</summary>
+    public X509Certificate2? Latest => _authorities.MaxBy(static authority => authority.NotAfter);
+
     /// <summary>Reads the authorities in a file. Throws as <see cref="PemFile"/> does.</summary>
     public static TrustedAuthorities Read(string path, TimeProvider time) => new(PemFile.ReadCertificates(path), time);
 

@@ -16,6 +16,9 @@ internal sealed class BackupParts(Func<NodeEngine?> engine, Func<string> problem
     private readonly ConcurrentDictionary<string, long> _audited = new();
     private BackupSchedule? _schedule;
 
+    /// <inheritdoc cref="BackupSchedule.Age"/>
+    public BackupAge? Age => _schedule?.Age;
+
     private IClusterBackup Cluster => engine()?.Backup ?? throw new BackupException(problem()) { IsTransient = true };
 
     /// <summary>Starts the schedule of a node that is up, if its options name a place.</summary>

@@ -135,6 +135,12 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>Returns the function that answers a user's commands about the server; null if the node has no Redis endpoint.</summary>
     public Func<Func<string?, WordList, ValueTask<Reply>>?> RedisServer { get; init; } = static () => null;
 
+    /// <summary>Returns the age of the last backup; null if the node has no schedule.</summary>
+    public Func<BackupAge?> BackupAge { get; init; } = static () => null;
+
+    /// <summary>Returns the validity of the node's TLS certificates.</summary>
+    public Func<IReadOnlyList<CertificateStatus>> Certificates { get; init; } = static () => [];
+
     /// <summary>Returns true while clients are asked to go elsewhere.</summary>
     public Func<bool> IsDraining { get; init; } = static () => false;
 

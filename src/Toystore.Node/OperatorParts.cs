@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
@@ -19,6 +20,7 @@ internal sealed class OperatorParts
     private readonly MembershipLoop? _membership;
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
+    private readonly RecentVitals _vitals;
 
     public OperatorParts(
         NodeBasis basis,
@@ -34,9 +36,13 @@ internal sealed class OperatorParts
         var (seams, cluster) = (basis.Seams, basis.Cluster);
         _settings = basis.Options.SharedValues();
         _started = seams.Time.GetTimestamp();
+        _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
         Samples = seams.Events is null
             ? null
-            : new LoadHistory(basis.Counters, basis.Foreground.Latencies, seams.Store, seams.Process, seams.Time);
+            : new LoadHistory(basis.Counters, basis.Foreground.Latencies, seams.Store, seams.Process, seams.Time)
+            {
+                Sampled = _vitals.Sample,
+            };
         Memory = new NodeMemory(basis.Self, seams.Events, Samples, seams.Time);
         Keys = membership is null ? null : new ClusterKeys(basis.Self, () => cluster.Now.Topology, membership.Keys);
         View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, jobs.Commands, eviction.Caches, seams.Time);
@@ -108,6 +114,7 @@ internal sealed class OperatorParts
             RedisClients = clients?.Redis,
             HttpClients = clients?.Http,
             Settings = _settings,
+            Vitals = Samples is null ? null : _vitals.Latest with { Backup = seams.BackupAge(), Certificates = seams.Certificates() },
             Clock = ClockMonitor.StatusOf(_basis.Clock),
             PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),
@@ -129,5 +136,18 @@ internal sealed class OperatorParts
             SlotsUnknown = _copies.Known.LackingCount,
             SlotsUnconfirmed = _copies.Replica.Holds.CountUnsureSlots(),
         };
+    }
+
+    private VitalCounts CountVitals(JobParts jobs)
+    {
+        HybridTime? lowest = null;
+        foreach (var slot in _basis.Cluster.Now.Ring.SlotsOf(_basis.Self))
+        {
+            var floor = _copies.Floors[slot];
+            lowest = lowest < floor ? lowest : floor;
+        }
+
+        var (all, atHub) = jobs.Leader.Jobs;
+        return new VitalCounts(jobs.Reloads.Bytes, all, atHub, lowest);
     }
 }

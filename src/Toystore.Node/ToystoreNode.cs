@@ -117,6 +117,9 @@ public sealed partial class ToystoreNode
     /// <inheritdoc cref="ClusterClock"/>
     internal ClusterClock Clock { get; }
 
+    /// <summary>The certificate that this node's endpoints show to clients; null if they have none.</summary>
+    internal WatchedCertificate? EndpointCertificate { get; set; }
+
     /// <inheritdoc/>
     public bool IsGone => _node?.Departure is not null;
 
@@ -289,6 +292,12 @@ public sealed partial class ToystoreNode
             new NodeSeams(store, network, _time, seed, _logger)
             {
                 Meter = meter,
+                BackupAge = () => Backup.Age,
+                Certificates = () =>
+                    [
+                        .. EndpointCertificate?.Status("certificate", "client-ca") ?? [],
+                        .. secrets.Tls?.Certificate.Status("peer-certificate", "peer-ca") ?? [],
+                    ],
                 Clock = Clock,
                 ClockInterval = ClockMonitor.UsualInterval,
                 Heap = new ProcessHeap(),

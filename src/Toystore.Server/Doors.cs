@@ -162,6 +162,7 @@ internal static class Doors
         {
             var (time, logger) = (TimeProvider.System, services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>());
             var watched = new WatchedCertificate(file, doors.CertificateKey, doors.ClientAuthority, time, logger);
+            services.GetService<ToystoreNode>()?.EndpointCertificate = watched;
             return new DoorCertificate(watched, doors.Names.ClientAuthority, time, logger);
         }
         catch (Exception problem) when (WatchedCertificate.IsOfFiles(problem))

@@ -14,7 +14,14 @@ internal static class StatusTables
         parts.AddRange(
             status.Members.SelectMany(Remarks).Concat(status.Warnings ?? []).Select(remark => new Text(remark, new Style(Color.Yellow)))
         );
-        if (status.Upgrade is { } upgrade)
+        foreach (var problem in status.Problems ?? [])
+        {
+            parts.Add(new Text(problem.Summary, new Style(Color.Yellow)));
+            parts.Add(new Text($"  Remedy: {problem.Remedy}"));
+        }
+
+        // A node of an earlier release does not list the upgrade as a problem.
+        if (status is { Problems: null, Upgrade: { } upgrade })
         {
             parts.Add(new Text(upgrade.Summary));
         }
@@ -59,12 +66,11 @@ internal static class StatusTables
         foreach (var member in status.Members)
         {
             var node = member.Node;
-            var problem = member.Problem ?? node?.Problem;
             table.AddRow(
                 new Text(member.Id),
                 !member.Reachable ? Bad("away")
-                    : problem is null ? Good("well")
-                    : Doubtful("in trouble"),
+                    : member.IsTroubled ? Doubtful("in trouble")
+                    : Good("well"),
                 new Text(member.Http ?? "-"),
                 new Text(member.Redis ?? "-"),
                 new Text(member.Zone),

@@ -47,6 +47,7 @@ internal sealed class StatusWatch(Terminal terminal, StatusSource source, TimeSp
                         $"{member.Id} {member.Reachable} {(member.Problem ?? member.Node?.Problem) is null} {member.Link?.State} {member.Node?.PeerTls} {MembershipOf(member)}"
                     )
                 )
+                .Concat(status.Problems?.Select(static problem => $"{problem.Kind} {string.Join(' ', problem.Nodes)}") ?? [])
                 .Prepend($"{status.Asked} {status.Epoch} {status.Healthy}")
         );
 

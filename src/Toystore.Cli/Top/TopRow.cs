@@ -40,7 +40,7 @@ internal sealed record TopRow(
                 ? member.Membership is { State: not "alive" } held
                     ? held.State
                     : "silent"
-                : member.Problem is null && node?.Problem is null
+                : !member.IsTroubled
                     ? "up"
                     : "problem",
             node,

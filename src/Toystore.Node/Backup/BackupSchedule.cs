@@ -45,6 +45,11 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
             _problem
         );
 
+    /// <summary>The age of the last complete backup; null if backups are made only on demand.</summary>
+    public BackupAge? Age => options.Every is { } every ? new BackupAge(AgeSeconds, every.TotalSeconds) : null;
+
+    private double AgeSeconds => (cluster.Time.GetUtcNow() - (_lastGood?.Begun ?? _started)).TotalSeconds;
+
     /// <summary>Has a backup begun, unless one is being made.</summary>
     public void Order() => _ordered.TrySetResult();
 
@@ -53,7 +58,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
     {
         meter.CreateObservableGauge(
             "toystore.backup.age",
-            () => (cluster.Time.GetUtcNow() - (_lastGood?.Begun ?? _started)).TotalSeconds,
+            () => AgeSeconds,
             "s",
             "Time since the last complete backup began, or since the node started if there is none."
         );

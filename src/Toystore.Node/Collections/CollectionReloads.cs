@@ -6,7 +6,10 @@ namespace Toystore.Node.Collections;
 /// <summary>Counts the collections that are loaded again after an eviction, and tells the operator when that costs much.</summary>
 internal sealed class CollectionReloads(ILogger log, TimeProvider time)
 {
-    private const long QuietBytesMax = 60 << 20; // in a minute; the alert has the same rate
+    /// <summary>The highest rate of reloads that is not a problem. The alert has the same rate.</summary>
+    public const long QuietBytesPerSecond = 1 << 20;
+
+    private const long QuietBytesMax = 60 * QuietBytesPerSecond; // in a minute
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(10);
 
     private readonly Lock _lock = new(); // guards the fields below, and writes of the properties

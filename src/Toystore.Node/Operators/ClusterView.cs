@@ -55,11 +55,11 @@ internal sealed class ClusterView(
         cancellationToken.ThrowIfCancellationRequested();
         var wanted = snapshot.Topology.Quorums;
         var kept = wanted.ForOwners(Math.Min(wanted.Copies, members.Count));
-        return new ClusterStatus(
+        var status = new ClusterStatus(
             snapshot.ClusterId.ToString(),
             snapshot.Epoch.ToString(),
             snapshot.Self.ToString(),
-            members.All(member => member.Problem is null),
+            !members.Exists(member => member.IsTroubled),
             Summary(members, wanted, kept),
             wanted.Copies,
             kept.Copies,
@@ -74,6 +74,7 @@ internal sealed class ClusterView(
             Upgrade = UpgradeOf(snapshot, answers),
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };
+        return ProblemRules.Find(status, time.GetUtcNow()) is { Count: > 0 } problems ? status with { Problems = problems } : status;
     }
 
     /// <inheritdoc/>
@@ -330,7 +331,7 @@ internal sealed class ClusterView(
     private static string Summary(List<MemberStatus> members, Quorums wanted, Quorums kept)
     {
         var away = members.Where(member => !member.Reachable).Select(member => member.Id).ToList();
-        var troubled = members.Where(member => member is { Reachable: true, Problem: not null }).Select(member => member.Id).ToList();
+        var troubled = members.Where(member => member.Reachable && member.IsTroubled).Select(member => member.Id).ToList();
         var copies =
             kept.Copies < wanted.Copies
                 ? $" It keeps {kept.Copies} of {wanted.Copies} copies, because it has {members.Count} member{(members.Count == 1 ? "" : "s")}."

@@ -34,6 +34,9 @@ internal sealed class LoadHistory : IDisposable
         _timer = time.CreateTimer(static events => ((LoadHistory)events!).Take(), this, Interval, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Called with each sample, never twice at once.</summary>
+    public Action? Sampled { get; init; }
+
     /// <summary>Returns the samples since a moment, oldest first.</summary>
     public IReadOnlyList<NodeSample> Since(DateTimeOffset moment)
     {
@@ -73,6 +76,7 @@ internal sealed class LoadHistory : IDisposable
         );
         _latencies.Turn();
         _last = now;
+        Sampled?.Invoke();
         lock (_lock)
         {
             if (_samples.Count == Most)

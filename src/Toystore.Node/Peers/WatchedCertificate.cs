@@ -57,6 +57,17 @@ internal sealed class WatchedCertificate
         }
     }
 
+    /// <summary>Returns the validity of the certificate and of the authority, under the names of their settings.</summary>
+    public IEnumerable<CertificateStatus> Status(string setting, string authoritySetting)
+    {
+        var (shown, trusted) = Current();
+        yield return new(setting, shown.TargetCertificate.NotBefore.ToUniversalTime(), shown.TargetCertificate.NotAfter.ToUniversalTime());
+        if (trusted?.Latest is { } authority)
+        {
+            yield return new(authoritySetting, authority.NotBefore.ToUniversalTime(), authority.NotAfter.ToUniversalTime());
+        }
+    }
+
     private void Refresh()
     {
         try

@@ -47,6 +47,9 @@ internal sealed partial class Leader : ILeader
     /// <summary>The number of slots that this node leads as the hub.</summary>
     public int Borrowed => _queues.Borrowed;
 
+    /// <inheritdoc cref="WorkQueues.Jobs"/>
+    public (long All, long AtHub) Jobs => _queues.Jobs;
+
     /// <summary>Returns the length of the leader's queues.</summary>
     public IEnumerable<QueueReading> Queues() => [new("work of the leader", _queues.Count, null)];
 

@@ -32,11 +32,16 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
     private long _lastNumber;
     private int _count;
+    private long _jobs;
+    private long _hubJobs;
     private long _ended; // the amount of work that has ended
     private long[]? _freedAt; // by slot: that amount when it was last freed; null until work has run at the hub
 
     /// <summary>The amount of work that waits or runs.</summary>
     public int Count => Volatile.Read(ref _count);
+
+    /// <summary>The number of jobs that have arrived since the start, and the part of them that was for the hub.</summary>
+    public (long All, long AtHub) Jobs => (Volatile.Read(ref _jobs), Volatile.Read(ref _hubJobs));
 
     private TimeProvider Time => parts.Time;
 
@@ -48,6 +53,8 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         NextRound? begun = null;
         lock (_lock)
         {
+            _jobs += request.Jobs.Length;
+            _hubJobs += toHub ? request.Jobs.Length : 0;
             if (LastWaitingFor(slots) is not CommandWork work || work.IsAtHub != toHub || !work.TryAdd(request))
             {
                 work = _spareWork.TryPop(out var spare) ? spare : newWork();

@@ -107,6 +107,11 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             );
         }
 
+        foreach (var problem in status.Problems ?? [])
+        {
+            findings.Add(new Finding(Weight.Warning, $"{problem.Summary} {problem.Remedy}", PageOf(problem)));
+        }
+
         foreach (var warning in status.Warnings ?? [])
         {
             findings.Add(new Finding(Weight.Warning, warning, "nodes"));
@@ -134,6 +139,15 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         };
         return new HealthSummary(weight, sentence, findings);
     }
+
+    private static string PageOf(ClusterProblem problem) =>
+        problem switch
+        {
+            { Kind: ClusterProblem.OverdueBackup } => "backups",
+            { Kind: ClusterProblem.StalledFloor } => "healing",
+            { Nodes: [var node] } => $"nodes/{node}",
+            _ => "nodes",
+        };
 
     private static void Judge(string id, NodeStatus node, List<Finding> findings)
     {

@@ -7,6 +7,15 @@ public sealed class HealthSummaryTests
     private static readonly MovesReport Settled = new("1.1", true, "Everything is where it belongs.", 0, 0, 0, 0, null, [], [], []);
 
     [Fact]
+    public void A_problem_is_shown_with_its_remedy_and_its_page()
+    {
+        ClusterProblem[] problems = [new(ClusterProblem.ClockSkew, ["n2"], "Ahead.", "Fix NTP."), new(ClusterProblem.OverdueBackup, [], "Old.", "Back up.")];
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")) with { Problems = problems }, Settled);
+        Assert.Equal(Weight.Warning, summary.Weight);
+        Assert.Equal([new(Weight.Warning, "Ahead. Fix NTP.", "nodes/n2"), new(Weight.Warning, "Old. Back up.", "backups")], summary.Findings);
+    }
+
+    [Fact]
     public void A_cluster_without_trouble_is_well()
     {
         var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled);

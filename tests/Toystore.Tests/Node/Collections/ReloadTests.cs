@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using Toystore.Core;
+using Toystore.Tests.Node.Operators;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -50,11 +52,41 @@ public sealed class ReloadTests
             }
         });
 
-    private static void Run(Func<TestCluster, Task> scenario) =>
+    [Fact]
+    public void The_metrics_and_the_status_show_that_the_lists_do_not_fit()
+    {
+        using var meter = new Meter("collections");
+        Run(
+            async cluster =>
+            {
+                Assert.Equal(0, MeterReading.Collect(meter).Heard["toystore.collection.reloads"]);
+                for (var push = 0; push < 8 * Lists; push++)
+                {
+                    await cluster.AskAsync(0, $"rpush list{push % Lists} x");
+                }
+
+                var metrics = MeterReading.Collect(meter).Heard;
+                var reloads = metrics["toystore.collection.reloads"];
+                Assert.InRange(reloads, 8 * (Lists - 8), 8 * (Lists - Stable));
+                Assert.InRange(metrics["toystore.collection.reloaded"] / reloads, Items * 250, 1_000_000);
+                Assert.Equal(7_600_000, metrics["toystore.collection.capacity"]);
+                Assert.InRange(metrics["toystore.collection.memory"], Stable * Items * 250, 7_600_000);
+
+                await cluster.PassAsync(10_000);
+                await ProblemTests.AssertOneAsync(cluster, ClusterProblem.CollectionsDoNotFit, "memory of n1", "more memory");
+                await cluster.PassAsync(60_000);
+                await ProblemTests.AssertNoneAsync(cluster);
+            },
+            meter
+        );
+    }
+
+    private static void Run(Func<TestCluster, Task> scenario, Meter? meter = null) =>
         TestCluster.Run(
             new ClusterShape(1, 1, 1, 1)
             {
                 Level = ClusterLevel.Newest,
+                Meter = meter,
                 Seams = static seams => seams with { CollectionCacheBytes = 7_600_000 },
             },
             async cluster =>

@@ -1,0 +1,63 @@
+namespace Toystore;
+
+/// <summary>A problem of the cluster that needs an operator.</summary>
+/// <param name="Kind">A stable name for scripts: one of this type's constants. Later releases may add others.</param>
+/// <param name="Nodes">The ids of the members concerned; empty for the cluster as a whole.</param>
+/// <param name="Summary">The problem and its effect.</param>
+/// <param name="Remedy">The steps that fix it.</param>
+public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, string Summary, string Remedy)
+{
+    /// <summary>A member's clock is beyond the allowed skew. Only this kind affects <see cref="ClusterStatus.Healthy"/>.</summary>
+    public const string ClockSkew = "clock-skew";
+
+    /// <summary>Deleted and expired data is not being purged.</summary>
+    public const string StalledFloor = "stalled-floor";
+
+    /// <summary>A member keeps reloading collections for lack of memory.</summary>
+    public const string CollectionsDoNotFit = "collections-do-not-fit";
+
+    /// <summary>The hub runs most of the commands that need a leader.</summary>
+    public const string BusyHub = "busy-hub";
+
+    /// <summary>The cluster is below the newest level.</summary>
+    public const string UnfinishedUpgrade = "unfinished-upgrade";
+
+    /// <summary>Scheduled backups are not being completed.</summary>
+    public const string OverdueBackup = "overdue-backup";
+
+    /// <summary>A certificate expires soon, or has expired.</summary>
+    public const string ExpiringCertificate = "expiring-certificate";
+}
+
+/// <summary>The measurements of a node from which problems are detected. Rates are averages over the last minute.</summary>
+public sealed record NodeVitals
+{
+    /// <summary>The time for which the node's lowest floor has not risen, in seconds; at most the node's uptime.</summary>
+    public double FloorStalledSeconds { get; init; }
+
+    /// <summary>The rate at which collections are loaded again after an eviction, in bytes of memory.</summary>
+    public double ReloadedBytesPerSecond { get; init; }
+
+    /// <summary>The rate of commands, scripts and transactions that the node takes as a leader or as the hub.</summary>
+    public double JobsPerSecond { get; init; }
+
+    /// <summary>The part of <see cref="JobsPerSecond"/> that the node takes as the hub.</summary>
+    public double HubJobsPerSecond { get; init; }
+
+    /// <summary>The age of the last backup; null if the node has no backup schedule.</summary>
+    public BackupAge? Backup { get; init; }
+
+    /// <summary>The TLS certificates that the node uses.</summary>
+    public IReadOnlyList<CertificateStatus> Certificates { get; init; } = [];
+}
+
+/// <summary>The age of the last complete backup, as a node with a schedule sees it.</summary>
+/// <param name="Seconds">The time since that backup began, or since the node started if there is none.</param>
+/// <param name="IntervalSeconds">The time between scheduled backups.</param>
+public sealed record BackupAge(double Seconds, double IntervalSeconds);
+
+/// <summary>The validity of a TLS certificate.</summary>
+/// <param name="Setting">The flag that names its file, without dashes, such as <c>peer-certificate</c> or <c>peer-ca</c>.</param>
+/// <param name="NotBefore">The start of its validity.</param>
+/// <param name="NotAfter">The end of its validity.</param>
+public sealed record CertificateStatus(string Setting, DateTimeOffset NotBefore, DateTimeOffset NotAfter);

@@ -1,0 +1,164 @@
+using Toystore.Node.Collections;
+using static System.FormattableString;
+
+namespace Toystore.Node.Operators;
+
+/// <summary>
+/// The rules that find problems in the members' reports, for the status and the console alike (docs/operations/monitoring.md lists them).
+/// </summary>
+internal static class ProblemRules
+{
+    private const double FloorStalledSecondsMax = 3600; // an idle cluster compares its copies only every ten minutes
+    private const double BusyHubJobsPerSecond = 500;
+    private const double BackupGraceSeconds = 300;
+    private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
+
+    /// <summary>Returns the problems of a cluster, the most urgent kinds first.</summary>
+    public static List<ClusterProblem> Find(ClusterStatus status, DateTimeOffset now) =>
+        [
+            .. WrongClocks(status),
+            .. DisputedClocks(status),
+            .. ExpiringCertificates(status, now),
+            .. OverdueBackup(status),
+            .. CollectionsThatDoNotFit(status),
+            .. BusyHub(status),
+            .. StalledFloor(status),
+            .. UnfinishedUpgrade(status),
+        ];
+
+    private static IEnumerable<ClusterProblem> WrongClocks(ClusterStatus status) =>
+        from member in status.Members
+        where member.Node?.Clock is { IsCorrected: true }
+        let skew = member.Node!.Clock!.SkewSeconds
+        select new ClusterProblem(
+            ClusterProblem.ClockSkew,
+            [member.Id],
+            $"The clock of {member.Id} is {Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leaves leading to other nodes.",
+            "Fix NTP on its machine (`timedatectl` shows the state). The node recovers without a restart."
+        );
+
+    private static IEnumerable<ClusterProblem> DisputedClocks(ClusterStatus status)
+    {
+        var disputed = status.Members.Where(static member => member.Node?.Clock is { IsDisputed: true }).ToList();
+        if (disputed.Count > 0)
+        {
+            var seconds = disputed.Max(static member => Math.Abs(member.Node!.Clock!.SkewSeconds));
+            yield return new(
+                ClusterProblem.ClockSkew,
+                disputed.ConvertAll(static member => member.Id),
+                $"The members' clocks differ by {Duration(seconds)}, and no majority says which is right. Keys and locks can expire early.",
+                "Check NTP on every machine (`timedatectl` shows the state)."
+            );
+        }
+    }
+
+    // Short-lived certificates are usually renewed with a third of their life left, so they get a shorter notice.
+    private static IEnumerable<ClusterProblem> ExpiringCertificates(ClusterStatus status, DateTimeOffset now) =>
+        from node in VitalsOf(status)
+        from certificate in node.Vitals.Certificates
+        let left = certificate.NotAfter - now
+        where left < CertificateNotice && left < (certificate.NotAfter - certificate.NotBefore) / 5
+        group (node.Id, left.TotalSeconds) by (certificate.Setting, Day: certificate.NotAfter.UtcDateTime.Date) into alike
+        let nodes = alike.Select(static each => each.Id).ToList()
+        let seconds = alike.Min(static each => each.TotalSeconds)
+        select new ClusterProblem(
+            ClusterProblem.ExpiringCertificate,
+            nodes,
+            $"The certificate in --{alike.Key.Setting} of {string.Join(", ", nodes)} "
+                + (seconds > 0 ? $"expires in {Duration(seconds)}. New connections will then fail." : "has expired. New connections fail."),
+            alike.Key.Setting.EndsWith("-ca", StringComparison.Ordinal)
+                ? "Add a new authority to that file, and then replace the certificates that the old one issued. No restart is needed."
+                : "Renew it (with `toystore certificates renew` if Toystore made it), and replace the file. No restart is needed."
+        );
+
+    private static IEnumerable<ClusterProblem> OverdueBackup(ClusterStatus status)
+    {
+        var newest = VitalsOf(status).Select(static node => node.Vitals.Backup).OfType<BackupAge>().MinBy(static age => age.Seconds);
+        if (newest is not null && newest.Seconds > (2 * newest.IntervalSeconds) + BackupGraceSeconds)
+        {
+            yield return new(
+                ClusterProblem.OverdueBackup,
+                [],
+                $"There has been no complete backup for {Duration(newest.Seconds)}, although one is due every {Duration(newest.IntervalSeconds)}.",
+                "Run `toystore backup`, which makes one or says why it cannot."
+            );
+        }
+    }
+
+    private static IEnumerable<ClusterProblem> CollectionsThatDoNotFit(ClusterStatus status) =>
+        from node in VitalsOf(status)
+        where node.Vitals.ReloadedBytesPerSecond > CollectionReloads.QuietBytesPerSecond
+        select new ClusterProblem(
+            ClusterProblem.CollectionsDoNotFit,
+            [node.Id],
+            Invariant(
+                $"The collections in use do not fit into the memory of {node.Id}. It reloads {node.Vitals.ReloadedBytesPerSecond / (1 << 20):0.#} MiB of them per second, and commands wait for that."
+            ),
+            "Give it more memory, add nodes, or trim the largest collections."
+        );
+
+    private static IEnumerable<ClusterProblem> BusyHub(ClusterStatus status)
+    {
+        var all = VitalsOf(status).Sum(static node => node.Vitals.JobsPerSecond);
+        var ordersAll = status.Settings?.GetValueOrDefault("order") == "all";
+        return from node in VitalsOf(status)
+            let rate = node.Vitals.HubJobsPerSecond
+            where status.Members.Count > 1 && rate >= BusyHubJobsPerSecond && rate > all / 2
+            select new ClusterProblem(
+                ClusterProblem.BusyHub,
+                [node.Id],
+                Invariant(
+                    $"The hub, {node.Id}, runs {100 * rate / all:0}% of the commands that need a leader ({rate:N0} per second). More nodes will not make them faster."
+                ),
+                "Give the keys of each transaction or script one hash tag, as in {cart:17}:items and {cart:17}:total."
+                    + (ordersAll ? " If pipelines need no order across slots, run `toystore cluster set order slot`." : "")
+            );
+    }
+
+    private static IEnumerable<ClusterProblem> StalledFloor(ClusterStatus status)
+    {
+        var stalled = VitalsOf(status).Where(static node => node.Vitals.FloorStalledSeconds > FloorStalledSecondsMax).ToList();
+        var away = status.Members.Where(static member => !member.Reachable).Select(static member => member.Id).ToList();
+        if (stalled.Count > 0)
+        {
+            yield return new(
+                ClusterProblem.StalledFloor,
+                stalled.ConvertAll(static node => node.Id),
+                $"A floor has not risen for {Duration(stalled.Max(static node => node.Vitals.FloorStalledSeconds))}, so deleted and expired data still takes up space.",
+                away.Count > 0
+                    ? $"Floors need every member: start or replace {string.Join(", ", away)}."
+                    : "Run `toystore repair status` to see which members cannot compare their copies, and `toystore hints` for undelivered writes."
+            );
+        }
+    }
+
+    private static IEnumerable<ClusterProblem> UnfinishedUpgrade(ClusterStatus status)
+    {
+        if (status.Upgrade is { } upgrade)
+        {
+            var first =
+                upgrade.Outdated.Count > 0 ? $"Upgrade {string.Join(", ", upgrade.Outdated)}, then"
+                : upgrade.Away.Count > 0 ? $"Start {string.Join(", ", upgrade.Away)}, then"
+                : "All members are ready:";
+            yield return new(
+                ClusterProblem.UnfinishedUpgrade,
+                [.. upgrade.Outdated, .. upgrade.Away],
+                $"The upgrade is unfinished: the cluster is at level {status.Level}, and level {upgrade.Level} is available. {upgrade.Brings}",
+                $"{first} run `toystore cluster upgrade --finish`. Until then each member can go back to the previous release."
+            );
+        }
+    }
+
+    private static IEnumerable<(string Id, NodeVitals Vitals)> VitalsOf(ClusterStatus status) =>
+        status.Members.Where(static member => member.Node?.Vitals is not null).Select(static member => (member.Id, member.Node!.Vitals!));
+
+    private static string Duration(double seconds) =>
+        seconds switch
+        {
+            < 10 => Invariant($"{seconds:0.###} s"),
+            < 120 => Invariant($"{seconds:0} s"),
+            < 2 * 3600 => Invariant($"{seconds / 60:0} minutes"),
+            < 2 * 86_400 => Invariant($"{seconds / 3600:0} hours"),
+            _ => Invariant($"{seconds / 86_400:0} days"),
+        };
+}

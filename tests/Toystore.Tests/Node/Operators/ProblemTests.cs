@@ -1,0 +1,153 @@
+using Toystore.Core;
+using Toystore.Node.Backup;
+using Toystore.Tests.Node.Backup;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Operators;
+
+/// <summary>The problems in the status. <see cref="ReloadTests"/> has collections that do not fit.</summary>
+public sealed class ProblemTests
+{
+    private const int Minute = 60_000;
+
+    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void A_new_or_idle_cluster_has_no_problem(int members, bool hasKeys) =>
+        TestCluster.Run(Three with { Members = members }, async cluster =>
+        {
+            await (hasKeys ? cluster.PutAsync(0, "k", "v") : Task.CompletedTask);
+            for (var minutes = 0; minutes < 90; minutes += 5)
+            {
+                await AssertNoneAsync(cluster);
+                await cluster.PassAsync(5 * Minute);
+            }
+        });
+
+    [Theory]
+    [InlineData(60, "n3 is 60 s ahead")]
+    [InlineData(-7200, "n3 is 2 hours behind")]
+    public void A_wrong_clock_makes_the_cluster_unhealthy(int seconds, string text) =>
+        TestCluster.Run(Three, async cluster =>
+        {
+            cluster.Nodes[2].Clock.Ahead = TimeSpan.FromSeconds(seconds);
+            await cluster.PassAsync(11_000);
+            Assert.False((await AssertOneAsync(cluster, ClusterProblem.ClockSkew, text, "NTP")).Healthy);
+            cluster.Nodes[2].Clock.Ahead = TimeSpan.Zero;
+            await cluster.PassAsync(2000);
+            await AssertNoneAsync(cluster);
+        });
+
+    [Fact]
+    public void Two_members_that_start_with_different_clocks_say_so_and_keep_serving() =>
+        TestCluster.Run(Three with { Members = 2 }, async cluster =>
+        {
+            await Task.WhenAll(cluster.StopAsync(0), cluster.StopAsync(1));
+            cluster.Nodes[1].Clock.Ahead = TimeSpan.FromSeconds(60);
+            await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1));
+            await cluster.PassAsync(5000);
+            Assert.False((await AssertOneAsync(cluster, ClusterProblem.ClockSkew, "differ by 60 s", "every machine")).Healthy);
+            Assert.Equal("1", await cluster.AskAsync(1, "incr k"));
+        });
+
+    [Fact]
+    public void A_floor_stalls_while_a_member_is_away() =>
+        TestCluster.Run(Three, async cluster =>
+        {
+            await cluster.PassAsync(3 * Minute);
+            await cluster.StopAsync(2);
+            await cluster.PassAsync(65 * Minute);
+            await AssertOneAsync(cluster, ClusterProblem.StalledFloor, "has not risen for 6", "start or replace n3");
+            await cluster.StartAsync(2);
+            await cluster.PassAsync(15 * Minute);
+            await AssertNoneAsync(cluster);
+        });
+
+    [Theory]
+    [InlineData("b", 60, true)]
+    [InlineData("b", 1, false)]
+    [InlineData("{a}b", 60, false)]
+    public void Only_many_transactions_across_slots_make_a_busy_hub(string other, int hundreds, bool isBusy) =>
+        TestCluster.Run(Three, async cluster =>
+        {
+            for (var i = 0; i < hundreds; i++)
+            {
+                await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => cluster.ExecAsync(1, "incr a", $"incr {other}")));
+            }
+
+            await cluster.PassAsync(10_000);
+            if (isBusy)
+            {
+                Assert.True((await AssertOneAsync(cluster, ClusterProblem.BusyHub, "n1, runs 100%", "hash tag")).Healthy);
+                await cluster.PassAsync(Minute);
+            }
+
+            await AssertNoneAsync(cluster);
+        });
+
+    [Fact]
+    public void An_unfinished_upgrade_names_the_next_step() =>
+        TestCluster.Run(Three with { Level = ClusterLevel.Newest - 1 }, async cluster =>
+        {
+            Assert.True((await AssertOneAsync(cluster, ClusterProblem.UnfinishedUpgrade, "is available", "ready: run")).Healthy);
+            await cluster.StopAsync(2);
+            await AssertOneAsync(cluster, ClusterProblem.UnfinishedUpgrade, "is available", "Start n3, then run");
+        });
+
+    [Fact]
+    public void A_backup_is_overdue_while_its_destination_is_full()
+    {
+        BackupSchedule? schedule = null;
+        TestCluster.Run(Three with { Members = 1, Seams = seams => seams with { BackupAge = () => schedule?.Age } }, async cluster =>
+        {
+            var place = new MemoryPlace(cluster.Time) { ChangesLeft = 0 };
+            await using var running = schedule = new BackupSchedule(
+                new BackupOptions { Every = TimeSpan.FromMinutes(5) },
+                new Archive(place, $"{cluster.ClusterId}", BackupKey.None),
+                new PatientCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time),
+                static () => 0,
+                new FakeLogger()
+            );
+            running.Start();
+            await cluster.PassAsync(14 * Minute);
+            await AssertNoneAsync(cluster);
+            await cluster.PassAsync(2 * Minute);
+            await AssertOneAsync(cluster, ClusterProblem.OverdueBackup, "for 16 minutes", "toystore backup");
+            place.ChangesLeft = int.MaxValue;
+            await cluster.PassAsync(2 * Minute);
+            await AssertNoneAsync(cluster);
+        });
+    }
+
+    [Theory]
+    [InlineData("certificate", 365, 31, null, null)]
+    [InlineData("certificate", 90, 29, null, null)]
+    [InlineData("certificate", 365, 29, "--certificate of n1, n2, n3 expires in 29 days", "Renew it")]
+    [InlineData("peer-ca", 3650, -1, "has expired", "new authority")]
+    public void The_notice_for_a_certificate_depends_on_its_lifetime(string setting, int days, int daysLeft, string? text, string? remedy)
+    {
+        List<CertificateStatus> certificates = [];
+        TestCluster.Run(Three with { Seams = seams => seams with { Certificates = () => certificates } }, async cluster =>
+        {
+            var end = cluster.Time.GetUtcNow().AddDays(daysLeft);
+            certificates.Add(new CertificateStatus(setting, end.AddDays(-days), end));
+            await (text is null ? AssertNoneAsync(cluster) : AssertOneAsync(cluster, ClusterProblem.ExpiringCertificate, text, remedy!));
+        });
+    }
+
+    internal static async Task AssertNoneAsync(TestCluster cluster) => Assert.Null((await cluster.Nodes[0].Engine.View.StatusAsync()).Problems);
+
+    internal static async Task<ClusterStatus> AssertOneAsync(TestCluster cluster, string kind, string summary, string remedy)
+    {
+        var status = await cluster.Nodes[0].Engine.View.StatusAsync();
+        var problem = Assert.Single(status.Problems ?? []);
+        Assert.Equal(kind, problem.Kind);
+        Assert.Contains(summary, problem.Summary, StringComparison.Ordinal);
+        Assert.Contains(remedy, problem.Remedy, StringComparison.Ordinal);
+        return status;
+    }
+}
