@@ -9,7 +9,7 @@ namespace Toystore.Server.Access;
 /// <param name="store">The store.</param>
 /// <param name="caller">The caller.</param>
 /// <param name="throws">True to refuse with a <see cref="NotAllowedException"/>; false to refuse with an outcome that is invalid.</param>
-internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) : IToystore
+internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) : IToystore, IHasClock
 {
     /// <summary>The right to read a value.</summary>
     public static readonly Right Get = Rights.Of("get");
@@ -31,6 +31,9 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
 
     /// <summary>The right to remove elements from any collection.</summary>
     public static readonly Right Remove = Rights.Of("toy|remove");
+
+    /// <inheritdoc/>
+    public TimeProvider Clock => IHasClock.Of(store);
 
     /// <inheritdoc/>
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
