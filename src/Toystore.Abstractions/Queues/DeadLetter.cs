@@ -1,0 +1,16 @@
+namespace Toystore.Queues;
+
+/// <summary>A job that has failed for good. It is kept until it is retried or deleted.</summary>
+/// <param name="Id">The id of the job.</param>
+/// <param name="Payload">The stored bytes.</param>
+/// <param name="Attempts">The number of attempts that were made.</param>
+/// <param name="Error">The last error, cut to 2,000 characters.</param>
+/// <param name="FailedAt">The time when the job was dead-lettered.</param>
+public sealed record DeadLetter<T>(string Id, ReadOnlyMemory<byte> Payload, int Attempts, string Error, DateTimeOffset FailedAt)
+{
+    /// <summary>True if the payload could be deserialized.</summary>
+    public bool IsReadable { get; init; }
+
+    /// <summary>The object that was enqueued; <c>default</c> unless <see cref="IsReadable"/>.</summary>
+    public T? Value { get; init; }
+}

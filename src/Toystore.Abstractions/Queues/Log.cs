@@ -1,0 +1,24 @@
+using Microsoft.Extensions.Logging;
+
+namespace Toystore.Queues;
+
+internal static partial class Log
+{
+    [LoggerMessage(2500, LogLevel.Warning, "Attempt {Attempt} of job {JobId} in the queue {Queue} failed")]
+    public static partial void AttemptFailed(this ILogger logger, int attempt, string jobId, string queue, Exception problem);
+
+    [LoggerMessage(2501, LogLevel.Error, "Job {JobId} in the queue {Queue} was dead-lettered: {Error}")]
+    public static partial void DeadLettered(this ILogger logger, string jobId, string queue, string error);
+
+    [LoggerMessage(2502, LogLevel.Warning, "Cannot receive jobs from the queue {Queue}. The worker keeps trying")]
+    public static partial void CannotReceive(this ILogger logger, string queue, Exception problem);
+
+    [LoggerMessage(2503, LogLevel.Warning, "The lease on job {JobId} in the queue {Queue} expired, so the job may run again")]
+    public static partial void LeaseLost(this ILogger logger, string jobId, string queue);
+
+    [LoggerMessage(2504, LogLevel.Warning, "Cannot store the result of job {JobId} in the queue {Queue}, so the job may run again")]
+    public static partial void CannotSettle(this ILogger logger, string jobId, string queue, Exception problem);
+
+    [LoggerMessage(2505, LogLevel.Warning, "The worker for the queue {Queue} stopped with unfinished jobs. Their leases will expire")]
+    public static partial void StoppedUnfinished(this ILogger logger, string queue);
+}

@@ -1,0 +1,190 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using Toystore.Core;
+
+namespace Toystore.Queues;
+
+/// <summary>Calls the <see cref="QueueScripts"/> of one queue, and reads their replies.</summary>
+internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOptions options)
+{
+    /// <summary>The time after which a call stops retrying.</summary>
+    public static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>The pause before every retry but the first.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
+
+    private const int ErrorLengthMax = 2000;
+
+    private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal];
+
+    /// <summary>The name of the queue.</summary>
+    public string Name => keys.Name;
+
+    /// <summary>The length of a lease.</summary>
+    public TimeSpan Lease => options.Lease;
+
+    /// <summary>The local clock, which only measures intervals.</summary>
+    public TimeProvider Time { get; } = IHasClock.Of(store);
+
+    /// <summary>Returns a random id for a job or a caller.</summary>
+    public static string NewId() => RandomNumberGenerator.GetHexString(24, lowercase: true);
+
+    /// <summary>True if a retry may succeed.</summary>
+    public static bool IsTransient(ToystoreException failure) =>
+        failure.Reason is ToystoreError.OutcomeUnknown or ToystoreError.Unavailable or ToystoreError.Overloaded;
+
+    /// <summary>Adds a job, unless its id is known.</summary>
+    public Task EnqueueAsync(string id, ReadOnlyMemory<byte> payload, TimeSpan delay, CancellationToken cancellationToken) =>
+        WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken);
+
+    /// <summary>Adds a job as part of a transaction.</summary>
+    public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, string id, ReadOnlyMemory<byte> payload, TimeSpan delay)
+    {
+        transaction.RequireDatabaseOf(store);
+        return transaction.Evaluate(QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay));
+    }
+
+    /// <summary>Sends a receiver's request once. It cannot be cancelled, because the reply may hold jobs.</summary>
+    public async Task<SyncReply> SyncAsync(SyncRequest request)
+    {
+        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Wanted];
+        arguments.AddRange(Milliseconds(options.Lease), options.MaxAttempts);
+        arguments.AddRange(Milliseconds(options.RetryDelay), Milliseconds(options.MaxRetryDelay), Milliseconds(options.DeduplicationWindow));
+        arguments.Add(request.Settlements.Count);
+        foreach (var (job, action, error) in request.Settlements)
+        {
+            arguments.AddRange(job.Id, job.Token, action.ToString(), error[..Math.Min(error.Length, ErrorLengthMax)]);
+        }
+
+        arguments.Add(request.Renewals.Count);
+        foreach (var job in request.Renewals)
+        {
+            arguments.AddRange(job.Id, job.Token);
+        }
+
+        var command = ToystoreTransactions.EvalOf(QueueScripts.Sync, [.. _keys, keys.ReceiptOf(request.Receiver)], arguments);
+        var reply = await RunAsync("Receiving or settling jobs", command, CancellationToken.None);
+        if (reply is not CommandOutcome.Many([var settled, var renewed, var received, var deadLettered, var wait, var counts]))
+        {
+            throw new ToystoreException($"A request to the queue {Name} arrived twice, and its first reply was lost.", mayBeDone: true);
+        }
+
+        return new SyncReply(
+            [.. Items(settled).Select(IsTrue)],
+            [.. Items(renewed).Select(IsTrue)],
+            [.. Items(received).Select(job => DeliveryOf(Items(job), request.Token))],
+            [.. Items(deadLettered).Select(Items).Select(static job => ($"{job[0]}", $"{job[1]}"))],
+            TimeSpan.FromMilliseconds(Number(wait)),
+            CountsOf(counts)
+        );
+    }
+
+    /// <summary>Waits up to five seconds for the signal, and leaves it there for other receivers. Stores cannot cancel that.</summary>
+    public async Task WaitForSignalAsync() =>
+        await store.ReplyAsync(
+            KeyCommand.Of("BLMOVE", keys.Signal, keys.Signal.Memory, "LEFT", "LEFT", KeyCommand.WaitMax.TotalSeconds),
+            CancellationToken.None
+        );
+
+    /// <summary>Counts the jobs.</summary>
+    public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>
+        CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, [], cancellationToken));
+
+    /// <summary>Returns the present dead letters, without their values. A job that fails again meanwhile is not repeated.</summary>
+    public async IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync<T>([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var from = "-inf";
+        string? to = null;
+        while (true)
+        {
+            var reply = Items(await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, [from, to ?? "+inf"], cancellationToken));
+            to ??= $"{reply[0]}";
+            var page = Items(reply[1]);
+            if (page.Count == 0)
+            {
+                yield break;
+            }
+
+            foreach (var letter in page.Select(Items))
+            {
+                var failedAt = DateTimeOffset.FromUnixTimeMilliseconds(Number(letter[4]));
+                yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", failedAt);
+                from = $"({letter[5]}";
+            }
+        }
+    }
+
+    /// <summary>Runs the script that retries or deletes a dead letter. Returns false if there is none with this id.</summary>
+    public async ValueTask<bool> TakeDeadLetterAsync(string script, string id, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        return IsTrue(await WriteAsync($"Changing dead letter {id}", script, [.. _keys, keys.ReceiptOf(NewId())], [id], cancellationToken));
+    }
+
+    // A refusal is thrown at once, as by other typed calls. An unknown outcome is resolved by repeating the script.
+    private async Task<CommandOutcome> WriteAsync(
+        string operation,
+        string script,
+        Key[] scriptKeys,
+        object[] arguments,
+        CancellationToken cancellationToken
+    )
+    {
+        var command = ToystoreTransactions.EvalOf(script, scriptKeys, arguments);
+        var began = Time.GetTimestamp();
+        var mayBeDone = false;
+        while (true)
+        {
+            try
+            {
+                return await RunAsync(operation, command, cancellationToken);
+            }
+            catch (ToystoreException failure) when (mayBeDone)
+            {
+                if (!IsTransient(failure) || Time.GetElapsedTime(began) >= RetryTime)
+                {
+                    throw new ToystoreException(
+                        $"{operation} in the queue {Name} was not confirmed. Repeat the call with the same id.",
+                        mayBeDone: true,
+                        failure
+                    );
+                }
+
+                await Task.Delay(RetryPause, Time, cancellationToken);
+            }
+            catch (ToystoreException failure) when (failure.MayBeDone)
+            {
+                mayBeDone = true;
+            }
+        }
+    }
+
+    private ValueTask<CommandOutcome> ReadAsync(string operation, string script, object[] arguments, CancellationToken cancellationToken) =>
+        RunAsync(operation, ToystoreTransactions.EvalOf(script, _keys, arguments) with { Name = "EVAL_RO" }, cancellationToken);
+
+    private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
+        store.RequireReplyAsync($"{operation} in the queue {Name}", new CommandRequest([command]), cancellationToken);
+
+    private static object[] EnqueueArguments(string id, ReadOnlyMemory<byte> payload, TimeSpan delay) =>
+        [id, payload, Milliseconds(delay), Activity.Current?.Id ?? "", Activity.Current?.TraceStateString ?? ""];
+
+    private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
+        new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}");
+
+    private static WorkQueueCounts CountsOf(CommandOutcome reply)
+    {
+        var counts = Items(reply);
+        return new(Number(counts[0]), Number(counts[1]), Number(counts[2]), Number(counts[3]));
+    }
+
+    private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+
+    private static IReadOnlyList<CommandOutcome> Items(CommandOutcome reply) => ((CommandOutcome.Many)reply).Items;
+
+    private static ReadOnlyMemory<byte> Bytes(CommandOutcome reply) => ((CommandOutcome.Text)reply).Bytes;
+
+    private static long Number(CommandOutcome reply) => ((CommandOutcome.Number)reply).Value;
+
+    private static bool IsTrue(CommandOutcome reply) => Number(reply) == 1;
+}

@@ -1,0 +1,343 @@
+namespace Toystore.Queues;
+
+/// <summary>
+/// Receives, renews and settles jobs for all callers of one <see cref="WorkQueue{T}"/>. One request is in flight at a time, and carries
+/// whatever has accumulated, so batches grow with the load. Jobs are never prefetched. A failed request is not repeated: the next one is
+/// built from the current state, and <see cref="QueueScripts.Sync"/> makes up for a lost reply.
+/// </summary>
+/// <remarks>Nothing runs while there are no callers and no leases, so a receiver does not have to be disposed.</remarks>
+internal sealed class QueueReceiver(QueueCommands commands)
+{
+    private const int BatchMax = 100;
+
+    private static readonly TimeSpan Never = TimeSpan.MaxValue;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly string _id = QueueCommands.NewId();
+    private readonly long _created = commands.Time.GetTimestamp();
+
+    private readonly Lock _lock = new(); // guards all fields below
+    private readonly List<Waiter> _waiters = [];
+    private readonly List<PendingSettlement> _settlements = [];
+    private readonly HashSet<JobLease> _leases = [];
+    private long _sequence;
+    private long _answered;
+    private TimeSpan _checkAt = Never; // when to look for jobs, if anyone waits
+    private TimeSpan _retryAt;
+    private TimeSpan _recoverUntil; // a lost reply may have held jobs, which any further request puts back
+    private TimeSpan? _failingSince;
+    private bool _isRunning;
+    private bool _isWatching;
+    private ITimer? _timer;
+    private TaskCompletionSource? _idle;
+
+    /// <summary>Raised for each reply, before the callers get their results.</summary>
+    public event Action<SyncReply>? Synced;
+
+    private TimeSpan Now => commands.Time.GetElapsedTime(_created);
+
+    /// <summary>Leases a job. Returns null if none is due within <paramref name="wait"/>; the queue is checked at least once.</summary>
+    public async Task<JobLease?> ReceiveAsync(TimeSpan wait, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var now = Now;
+        var waiter = new Waiter(now, wait < Never - now ? now + wait : Never);
+        lock (_lock)
+        {
+            _waiters.Add(waiter);
+            _checkAt = now;
+            Wake();
+        }
+
+        using var registration = cancellationToken.Register(() =>
+        {
+            lock (_lock)
+            {
+                _waiters.Remove(waiter);
+                waiter.TrySetCanceled(cancellationToken);
+                Wake();
+            }
+        });
+        return await waiter.Task;
+    }
+
+    /// <summary>Ends a lease. Returns false if it had been taken back. Cannot be cancelled, because it shares its request.</summary>
+    public Task<bool> SettleAsync(JobLease lease, SettleAction action, string error = "")
+    {
+        var pending = new PendingSettlement(new Settlement(lease.Job, action, error), Now);
+        lock (_lock)
+        {
+            lease.Dispose();
+            _leases.Remove(lease);
+            _settlements.Add(pending);
+            Wake();
+        }
+
+        return pending.Task;
+    }
+
+    /// <summary>Returns a task that ends when there are no callers and no leases, and unwanted jobs have been put back.</summary>
+    public Task WhenIdleAsync()
+    {
+        lock (_lock)
+        {
+            _idle ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Wake();
+            return _idle.Task;
+        }
+    }
+
+    // The loop serves all callers, so it must not inherit one's trace or synchronization context.
+    private void Wake()
+    {
+        lock (_lock)
+        {
+            if (!_isRunning)
+            {
+                _isRunning = true;
+                ThreadPool.UnsafeQueueUserWorkItem(static receiver => _ = receiver.RunAsync(), this, preferLocal: false);
+            }
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        while (TakeBatchOrSleep() is { } batch)
+        {
+            try
+            {
+                var reply = await commands.SyncAsync(batch.Request);
+                Synced?.Invoke(reply);
+                Apply(batch, reply);
+                if (TryBeginWatch())
+                {
+                    _ = WatchAsync();
+                }
+            }
+            catch (Exception problem) // a disposed client or a wrapper may throw anything, and callers must not hang
+            {
+                Fail(batch, problem);
+            }
+        }
+    }
+
+    private Batch? TakeBatchOrSleep()
+    {
+        lock (_lock)
+        {
+            _timer?.Dispose();
+            _leases.RemoveWhere(static lease => lease.IsOver);
+            var now = Now;
+            var due = DueTimes(now).DefaultIfEmpty(Never).Min();
+            var sendAt = due > _retryAt ? due : _retryAt;
+            if (sendAt <= now)
+            {
+                return TakeBatch(now);
+            }
+
+            _isRunning = false;
+            if (sendAt == Never)
+            {
+                _idle?.SetResult();
+                _idle = null;
+            }
+            else
+            {
+                var pause = TimeSpan.FromMilliseconds(Math.Ceiling((sendAt - now).TotalMilliseconds));
+                _timer = commands.Time.CreateTimer(_ => Wake(), null, pause, Timeout.InfiniteTimeSpan);
+            }
+
+            return null;
+        }
+    }
+
+    private IEnumerable<TimeSpan> DueTimes(TimeSpan now)
+    {
+        if (_settlements.Count > 0 || now < _recoverUntil)
+        {
+            yield return now;
+        }
+
+        if (_waiters.Count > 0)
+        {
+            yield return _checkAt;
+            yield return _waiters.Min(static waiter => waiter.Deadline);
+        }
+
+        if (_leases.Count > 0)
+        {
+            yield return now + (commands.Lease / 3) - _leases.Max(static lease => lease.Age);
+        }
+    }
+
+    private Batch TakeBatch(TimeSpan now)
+    {
+        // Leases that are halfway to their renewal come along, so that they share requests.
+        var renewals = _leases
+            .Where(lease => lease.Age >= commands.Lease / 6)
+            .OrderByDescending(static lease => lease.Age)
+            .Take(BatchMax)
+            .ToList();
+        var settlements = _settlements.Take(BatchMax).ToList();
+        _checkAt = Never;
+        _sequence++;
+        var request = new SyncRequest(
+            _id,
+            _sequence,
+            _answered,
+            Math.Min(_waiters.Count, BatchMax),
+            settlements.ConvertAll(static pending => pending.Settlement),
+            renewals.ConvertAll(static lease => lease.Job)
+        );
+        return new Batch(request, commands.Time.GetTimestamp(), settlements, renewals, _waiters.FindAll(waiter => waiter.Deadline <= now));
+    }
+
+    private void Apply(Batch batch, SyncReply reply)
+    {
+        lock (_lock)
+        {
+            _answered = batch.Request.Sequence;
+            _failingSince = null;
+            _recoverUntil = TimeSpan.Zero;
+            _checkAt = _checkAt == Never ? Now + reply.Wait : _checkAt;
+            foreach (var (pending, wasHeld) in batch.Settlements.Zip(reply.Settled))
+            {
+                _settlements.Remove(pending);
+                pending.SetResult(wasHeld);
+            }
+
+            foreach (var (lease, isHeld) in batch.Renewals.Zip(reply.Renewed).Where(pair => _leases.Contains(pair.First)))
+            {
+                if (isHeld)
+                {
+                    lease.Renewed(batch.SentAt);
+                }
+                else
+                {
+                    _leases.Remove(lease);
+                    lease.Lose();
+                }
+            }
+
+            foreach (var job in reply.Received)
+            {
+                Deliver(new JobLease(job, commands.Lease, batch.SentAt, commands.Time));
+            }
+
+            foreach (var waiter in reply.Wait > TimeSpan.Zero ? batch.TimedOut : [])
+            {
+                _waiters.Remove(waiter);
+                waiter.TrySetResult(null);
+            }
+        }
+    }
+
+    private void Deliver(JobLease lease)
+    {
+        if (_waiters is [var waiter, ..] && !lease.IsOver)
+        {
+            _waiters.RemoveAt(0);
+            _leases.Add(lease);
+            waiter.SetResult(lease);
+        }
+        else
+        {
+            _ = SettleAsync(lease, SettleAction.Release);
+        }
+    }
+
+    private void Fail(Batch batch, Exception problem)
+    {
+        lock (_lock)
+        {
+            var now = Now;
+            var isFirst = _failingSince is null;
+            var isFinal = problem is not ToystoreException failure || !QueueCommands.IsTransient(failure);
+            _failingSince ??= now;
+            _retryAt = isFirst ? now : now + QueueCommands.RetryPause;
+            _checkAt = now;
+            if (problem is ToystoreException { MayBeDone: true })
+            {
+                _recoverUntil = batch.Request.Wanted > 0 ? now + QueueCommands.RetryTime : _recoverUntil;
+                batch.Settlements.ForEach(pending => pending.Unconfirmed = problem);
+            }
+
+            var cutoff = now - QueueCommands.RetryTime;
+            foreach (var pending in batch.Settlements.Where(pending => isFinal || pending.Began <= cutoff))
+            {
+                _settlements.Remove(pending);
+                pending.SetException(pending.Unconfirmed ?? problem);
+            }
+
+            foreach (var waiter in _waiters.FindAll(waiter => isFinal || HasWaitedEnough(waiter)))
+            {
+                _waiters.Remove(waiter);
+                waiter.SetException(problem);
+            }
+
+            bool HasWaitedEnough(Waiter waiter) =>
+                (!isFirst && waiter.Deadline <= now) || (waiter.Began <= cutoff && _failingSince <= cutoff);
+        }
+    }
+
+    private bool TryBeginWatch()
+    {
+        lock (_lock)
+        {
+            if (_isWatching || _waiters.Count == 0 || _checkAt <= Now)
+            {
+                return false;
+            }
+
+            _isWatching = true;
+            return true;
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        try
+        {
+            await commands.WaitForSignalAsync();
+        }
+        catch (Exception) // the next request reports the problem, if it affects more than the wait
+        {
+            await Task.Delay(PollInterval, commands.Time);
+        }
+
+        lock (_lock)
+        {
+            _isWatching = false;
+            _checkAt = Now;
+            Wake();
+        }
+    }
+
+    // TimedOut: the waiters for which this request is the last check.
+    private sealed record Batch(
+        SyncRequest Request,
+        long SentAt,
+        List<PendingSettlement> Settlements,
+        List<JobLease> Renewals,
+        List<Waiter> TimedOut
+    );
+
+    private sealed class Waiter(TimeSpan began, TimeSpan deadline)
+        : TaskCompletionSource<JobLease?>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public TimeSpan Began => began;
+
+        public TimeSpan Deadline => deadline;
+    }
+
+    private sealed class PendingSettlement(Settlement settlement, TimeSpan began)
+        : TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public Settlement Settlement => settlement;
+
+        public TimeSpan Began => began;
+
+        // A later refusal must not hide that an earlier request may have run.
+        public Exception? Unconfirmed { get; set; }
+    }
+}

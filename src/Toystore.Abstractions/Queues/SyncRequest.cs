@@ -1,0 +1,67 @@
+namespace Toystore.Queues;
+
+/// <summary>Everything that a receiver asks of its queue in one round trip (<see cref="QueueScripts.Sync"/>).</summary>
+/// <param name="Receiver">The random id of the receiver.</param>
+/// <param name="Sequence">The number of this request, from 1.</param>
+/// <param name="Answered">The number of the last request whose reply arrived.</param>
+/// <param name="Wanted">The number of jobs to lease, at most.</param>
+/// <param name="Settlements">The leases to end.</param>
+/// <param name="Renewals">The leases to extend.</param>
+internal sealed record SyncRequest(
+    string Receiver,
+    long Sequence,
+    long Answered,
+    int Wanted,
+    IReadOnlyList<Settlement> Settlements,
+    IReadOnlyList<Delivery> Renewals
+)
+{
+    /// <summary>The token of the leases that this request takes.</summary>
+    public string Token => FormattableString.Invariant($"{Receiver}:{Sequence}");
+}
+
+/// <summary>The reply to a <see cref="SyncRequest"/>.</summary>
+/// <param name="Settled">For each settlement, true if the receiver still held the job.</param>
+/// <param name="Renewed">For each renewal, true if the receiver still holds the job.</param>
+/// <param name="Received">The jobs that were leased.</param>
+/// <param name="DeadLettered">The jobs that this request dead-lettered, whoever held them.</param>
+/// <param name="Wait">The time until the queue should be checked again; zero if more jobs are due.</param>
+/// <param name="Counts">The size of the queue afterwards.</param>
+internal sealed record SyncReply(
+    IReadOnlyList<bool> Settled,
+    IReadOnlyList<bool> Renewed,
+    IReadOnlyList<Delivery> Received,
+    IReadOnlyList<(string Id, string Error)> DeadLettered,
+    TimeSpan Wait,
+    WorkQueueCounts Counts
+);
+
+/// <summary>A leased job, before it is deserialized. <c>Waited</c> is the time for which it had been due.</summary>
+internal sealed record Delivery(
+    string Id,
+    string Token,
+    ReadOnlyMemory<byte> Payload,
+    int Attempt,
+    TimeSpan Waited,
+    string TraceParent,
+    string TraceState
+);
+
+/// <summary>The end of a lease.</summary>
+internal sealed record Settlement(Delivery Job, SettleAction Action, string Error = "");
+
+/// <summary>The ways to end a lease. The script uses the same names.</summary>
+internal enum SettleAction
+{
+    /// <summary>Removes the job, and remembers its id.</summary>
+    Complete,
+
+    /// <summary>Retries the job after a delay, or dead-letters it after its last attempt.</summary>
+    Abandon,
+
+    /// <summary>Dead-letters the job.</summary>
+    DeadLetter,
+
+    /// <summary>Puts the job back in its place, without counting the attempt.</summary>
+    Release,
+}

@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+
+namespace Toystore.Queues;
+
+/// <summary>The rules that receivers apply to a queue. They are not stored, so give all receivers the same. Producers need none.</summary>
+public class WorkQueueOptions
+{
+    private static readonly TimeSpan Year = TimeSpan.FromDays(365);
+
+    /// <summary>
+    /// The time after which a silent worker loses its job: 1 s to 1 day, 30 s by default. Leases are renewed, so jobs can run longer.
+    /// </summary>
+    public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The number of failed attempts, expired leases included, that dead-letter a job: at least 1, 10 by default.</summary>
+    public int MaxAttempts { get; set; } = 10;
+
+    /// <summary>The delay before the first retry, 1 s by default. It doubles for each retry, and jitter takes off up to half.</summary>
+    public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The limit at which <see cref="RetryDelay"/> stops growing: up to a year, 5 minutes by default.</summary>
+    public TimeSpan MaxRetryDelay { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// The time for which the id of a completed job is remembered: 1 minute to a year, 10 minutes by default. A queue remembers at most
+    /// 100,000 such ids.
+    /// </summary>
+    public TimeSpan DeduplicationWindow { get; set; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Returns a copy that later changes do not affect.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
+    internal virtual WorkQueueOptions ValidatedCopy()
+    {
+        RequireRange(Lease, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
+        RequireRange(MaxAttempts, 1, int.MaxValue);
+        RequireRange(RetryDelay, TimeSpan.Zero, Year);
+        RequireRange(MaxRetryDelay, TimeSpan.Zero, Year);
+        RequireRange(DeduplicationWindow, TimeSpan.FromMinutes(1), Year);
+        return (WorkQueueOptions)MemberwiseClone();
+    }
+
+    /// <summary>Throws unless an option is within its range.</summary>
+    internal static void RequireRange<T>(T value, T min, T max, [CallerArgumentExpression(nameof(value))] string? name = null)
+        where T : IComparable<T>
+    {
+        if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
+        {
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.");
+        }
+    }
+}
