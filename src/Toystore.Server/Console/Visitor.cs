@@ -30,6 +30,9 @@ internal sealed class Visitor(IServiceProvider services)
     /// <summary>The store. A call that is not allowed has an invalid outcome, which says why.</summary>
     public IToystore Store => new GuardedStore(services.GetRequiredService<IToystore>(), Caller, throws: false);
 
+    /// <summary>The time by which the store judges expiry. It differs from the system's if the node corrects a wrong clock.</summary>
+    public DateTimeOffset Now => IHasClock.Of(Store).GetUtcNow();
+
     /// <summary>The operators' interfaces. A call that is not allowed throws.</summary>
     public GuardedCluster Cluster => new(ClusterServices.Of(services), Caller);
 
