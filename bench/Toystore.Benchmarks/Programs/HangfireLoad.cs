@@ -10,8 +10,8 @@ internal static class HangfireLoad
 {
     private const string Succeeded = RedisStorageOptions.DefaultPrefix + "stats:succeeded";
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan RunTimeMax = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    public static readonly TimeSpan RunTimeMax = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the load.</summary>
     public static RedisLoad Of(int jobs, int callers) => new("Hangfire", jobs, (port, _) => RunAsync(port, jobs, callers));
@@ -19,7 +19,8 @@ internal static class HangfireLoad
     /// <summary>The job, which does no work of its own.</summary>
     public static void Send(string address) => ArgumentException.ThrowIfNullOrEmpty(address);
 
-    private static async Task<double> RunAsync(int port, int jobs, int callers)
+    /// <summary>Runs the jobs, and returns their rate.</summary>
+    public static async Task<double> RunAsync(int port, int jobs, int callers)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port}");
         var storage = new RedisStorage(redis);

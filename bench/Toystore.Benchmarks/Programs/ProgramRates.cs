@@ -20,8 +20,8 @@ internal static class ProgramRates
         var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, after one to warm up.");
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(3, 5);
-        var only = BenchOptions.Only("ASP.NET cache", "Hangfire", "BullMQ, hash tag", "BullMQ");
-        var command = new RootCommand("Compares the rates of Hangfire, BullMQ and ASP.NET's Redis cache.")
+        var only = BenchOptions.Only("ASP.NET cache", WorkQueueLoad.Name, "Hangfire", "BullMQ, hash tag", "BullMQ");
+        var command = new RootCommand("Compares the rates of the work queue, Hangfire, BullMQ and ASP.NET's Redis cache.")
         {
             jobs,
             rounds,
@@ -33,17 +33,19 @@ internal static class ProgramRates
             async (parsed, _) =>
             {
                 var chosen = parsed.GetRequiredValue(only);
-                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs)), load => chosen.Contains(load.Name));
-                await CompareAsync(output, loads, parsed.GetValue(builds)!, parsed.GetValue(sizes)!, parsed.GetValue(rounds));
+                List<BenchCluster> clusters = [];
+                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs), clusters), load => chosen.Contains(load.Name));
+                await CompareAsync(output, loads, clusters, parsed.GetValue(builds)!, parsed.GetValue(sizes)!, parsed.GetValue(rounds));
             }
         );
         return command.Parse(args).InvokeAsync();
     }
 
     // BullMQ's default prefix comes last, because it draws all slots to the hub, where the other programs would then run too.
-    private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs)
+    private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs, List<BenchCluster> clusters)
     {
-        RedisLoad[] loads = [CacheLoad.Of(CacheCallsPerJob * jobs, CacheKeys), HangfireLoad.Of(jobs, Callers)];
+        var workQueue = WorkQueueLoad.Of(jobs, Callers, port => clusters.Find(cluster => cluster.RedisPortOf(1) == port));
+        RedisLoad[] loads = [CacheLoad.Of(CacheCallsPerJob * jobs, CacheKeys), workQueue, HangfireLoad.Of(jobs, Callers)];
         if (await BullMqLoad.TryInstallAsync())
         {
             return [.. loads, BullMqLoad.Of("BullMQ, hash tag", jobs, Callers, "{bull}"), BullMqLoad.Of("BullMQ", jobs, Callers, "")];
@@ -53,12 +55,11 @@ internal static class ProgramRates
         return loads;
     }
 
-    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, Build[] others, int[] sizes, int rounds)
+    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, List<BenchCluster> clusters, Build[] others, int[] sizes, int rounds)
     {
         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
         var redis = await rivals.StartWithReplicasAsync(output, 2);
         List<Contender> contenders = [redis];
-        List<BenchCluster> clusters = [];
         try
         {
             foreach (var nodes in sizes)
