@@ -87,8 +87,8 @@ public static class ToystoreClientBuilderExtensions
                 );
         }
 
-        services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(ToystoreClientSettings.TelemetryName));
-        services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(ToystoreClientSettings.TelemetryName));
+        services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName));
+        services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName));
 
         ToystoreHttpClient ClientOf(IServiceProvider provider) => provider.GetRequiredKeyedService<ToystoreHttpClient>(key);
     }
