@@ -17,10 +17,13 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         using Microsoft.Extensions.Caching.Distributed;
         using Toystore;
         using Toystore.Locks;
+        using Toystore.Queues;
 
         var builder = Host.CreateApplicationBuilder(args);
         builder.AddToystoreClient("store");
         builder.Services.AddToystoreLocks().AddToystoreDistributedCache();
+        builder.Services.AddToystoreWorker<Cart, Packer>("carts", Json.Default.Cart);
+        builder.Logging.ClearProviders();
         var services = builder.Build().Services;
         var (store, cache) = (services.GetRequiredService<IToystore>(), services.GetRequiredService<IDistributedCache>());
         var cart = await store.UpdateAsync("cart", _ => new Cart("eggs"), Json.Default.Cart);
@@ -34,8 +37,20 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
 
         Console.Write($"{cart.Item} {await store.IncrementAsync("n")} {await cache.GetStringAsync("tea")} ");
         Console.WriteLine($"{await store.ExistsAsync("c:tea")} {held.FencingToken}");
+        await store.GetWorkQueue("carts", Json.Default.Cart).EnqueueAsync(cart);
+        await services.GetRequiredService<IHost>().StartAsync();
+        await services.GetRequiredService<IHost>().WaitForShutdownAsync();
 
         record Cart(string Item);
+
+        class Packer(IHostApplicationLifetime lifetime) : IJobHandler<Cart>
+        {
+            public async Task HandleAsync(Job<Cart> job, CancellationToken cancellationToken)
+            {
+                await Console.Out.WriteLineAsync($"packed {job.Value.Item}");
+                lifetime.StopApplication();
+            }
+        }
 
         [JsonSerializable(typeof(Cart))]
         partial class Json : JsonSerializerContext;
@@ -186,7 +201,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 )
                 .EndAsync(Cancel);
 
-        Assert.Equal("milk milk eggs 1 3 True 1\n", (await RunAsync(secret)).Expect(0).Output);
+        Assert.Equal("milk milk eggs 1 3 True 1\npacked eggs\n", (await RunAsync(secret)).Expect(0).Output);
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);
     }
 

@@ -22,6 +22,12 @@ internal static class Dotnet
     /// <summary>The sample application.</summary>
     public static string ShopDll { get; } = Built("ShopDll");
 
+    /// <summary>The sample with a work queue.</summary>
+    public static string OrdersDll { get; } = Built("OrdersDll");
+
+    /// <summary>The worker that records which jobs it holds.</summary>
+    public static string QueueHostDll { get; } = Built("QueueHostDll");
+
     /// <summary>The sample app host.</summary>
     public static string AppHostDll { get; } = Built("AppHostDll");
 

@@ -1,0 +1,44 @@
+using Toystore.Client;
+using Toystore.EndToEnd.Processes;
+
+namespace Toystore.EndToEnd;
+
+/// <summary>Work queues in a cluster with users.</summary>
+public sealed class WorkQueueRightsTests : RealProcessTests
+{
+    [Fact]
+    public async Task A_writer_can_use_only_its_own_queue_and_a_reader_can_only_inspect_it()
+    {
+        var node = (await StartClusterAsync(new ClusterShape(1) { Durability = "os" }))[1];
+        node.Token = await AddUserAsync("ada", "--role", "admin");
+        using var writer = await ConnectAsync("writer");
+        using var reader = await ConnectAsync("reader");
+
+        var queue = writer.GetWorkQueue<string>("mail");
+        await queue.EnqueueAsync("a", cancellationToken: Cancel);
+        await queue.EnqueueAsync("b", cancellationToken: Cancel);
+        Assert.True(await (await queue.ReceiveAsync(Cancel)).CompleteAsync(Cancel));
+        Assert.True(await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync("bad", Cancel));
+        await DeniedAsync(writer.GetWorkQueue<string>("other").EnqueueAsync("a", cancellationToken: Cancel).AsTask());
+
+        var view = reader.GetWorkQueue<string>("mail");
+        Assert.Equal(new(0, 0, 0, 1), await view.GetCountsAsync(Cancel));
+        Assert.Equal("b", (await view.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Value);
+        await DeniedAsync(view.ReceiveAsync(Cancel).AsTask());
+
+        async Task<string> AddUserAsync(params string[] words)
+        {
+            var command = Keep(RunningProcess.Toystore([], ["user", "add", .. words, "--node", node.HttpAddress], node.Token));
+            return (await command.EndAsync(Cancel)).Expect(0).Output.Trim();
+        }
+
+        async Task<ToystoreHttpClient> ConnectAsync(string role)
+        {
+            var secret = await AddUserAsync($"mail-{role}", "--role", role, "--keys", "queue:{mail}:*");
+            return new(ToystoreHttpOptions.Parse($"{node.HttpAddress},user=mail-{role},password={secret},timeout=00:01:00"));
+        }
+
+        static async Task DeniedAsync(Task call) =>
+            Assert.Equal(ToystoreError.AccessDenied, (await Assert.ThrowsAsync<ToystoreException>(() => call)).Reason);
+    }
+}
