@@ -23,6 +23,12 @@ internal sealed class StreamCall<T>(
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(12); // a node sends a ping every 5 s
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The name of the feature, for the error of a node that lacks it.</summary>
+    public string Feature { get; init; } = "watches or channels";
+
+    /// <summary>False to give up when no node answers, even after the stream has begun.</summary>
+    public bool WaitsForCluster { get; init; } = true;
+
     /// <summary>Returns the events.</summary>
     /// <exception cref="ToystoreException">The request was refused, or no node could be reached at the start.</exception>
     public async IAsyncEnumerable<T> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -41,7 +47,7 @@ internal sealed class StreamCall<T>(
                     yield return change;
                 }
             }
-            else if (ProblemOf(sent, hasBegun) is { } problem)
+            else if (ProblemOf(sent, hasBegun && WaitsForCluster) is { } problem)
             {
                 throw problem;
             }
@@ -51,11 +57,11 @@ internal sealed class StreamCall<T>(
     }
 
     // Returns null if another attempt may succeed.
-    private static ToystoreException? ProblemOf(Sent sent, bool hasBegun) =>
+    private ToystoreException? ProblemOf(Sent sent, bool hasBegun) =>
         sent switch
         {
             Sent.Answered({ Status: HttpStatusCode.NotFound } answer) when !hasBegun => new(
-                $"{answer.Node} does not support watches or channels: upgrade it."
+                $"{answer.Node} does not support {Feature}: upgrade it."
             ),
             Sent.Answered(
                 {
@@ -64,6 +70,8 @@ internal sealed class StreamCall<T>(
                 } answer
             ) => new(answer.Detail) { Reason = answer.IsDenied ? ToystoreError.AccessDenied : ToystoreError.Invalid },
             Sent.Nowhere(var detail) when !hasBegun => new(detail) { IsTransient = true },
+            Sent.Answered(var answer) when !WaitsForCluster => new(answer.Detail) { IsTransient = true },
+            Sent.Lost(var detail) when !WaitsForCluster => new(detail) { IsTransient = true },
             _ => null,
         };
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
+using Toystore.Node.Insight;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
@@ -12,11 +13,12 @@ namespace Toystore.Node;
 internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time) : IToystore, IHasClock
 {
     private readonly StartingStore _starting = new(node, options.Value.Timeout, time);
+    private readonly ObservedStore _running = new(node, node.Activity, time);
 
     /// <inheritdoc/>
     public TimeProvider Clock => node.Clock;
 
-    private IToystore Store => node.IsStarting ? _starting : node;
+    private IToystore Store => node.IsStarting ? _starting : _running;
 
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>

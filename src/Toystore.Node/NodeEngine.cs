@@ -6,6 +6,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
+using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
@@ -82,6 +83,8 @@ internal sealed class NodeEngine : IAsyncDisposable
         Store = new CacheAwareStore(store, Caches);
         var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
         Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _jobs.Commands);
+        var insight = new LocalInsight(_requests.Coordination, seams.Activity);
+        Insight = new ClusterInsight(_requests.Coordination, insight);
         _service = new PeerService(
             _basis,
             _copies,
@@ -93,6 +96,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             Publisher,
             Scripts,
             slots,
+            insight,
             Streams,
             Membership
         );
@@ -130,6 +134,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }
+
+    /// <summary>The slow, hot and big keys of the whole cluster.</summary>
+    public ClusterInsight Insight { get; }
 
     /// <summary>The store of this node's records.</summary>
     public IStore Records => _requests.Coordination.Store;

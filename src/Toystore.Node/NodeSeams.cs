@@ -10,6 +10,7 @@ using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
+using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
@@ -125,6 +126,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <inheritdoc cref="AheadOptions"/>
     public AheadOptions BallotsAhead { get; init; } = new();
+
+    /// <summary>The slow and frequent requests of clients; null if nobody records them.</summary>
+    public ClientActivity? Activity { get; init; }
 
     /// <summary>The listeners to channels at this node.</summary>
     public Listeners Listeners { get; init; } = new();

@@ -3,6 +3,7 @@ using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
+using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
@@ -33,6 +34,7 @@ internal sealed partial class PeerService(
     Publisher publisher,
     SharedScripts scripts,
     LocalSlots slots,
+    LocalInsight insight,
     ChangeStreams streams,
     MembershipLoop? membership
 ) : IPeerHandler
@@ -192,6 +194,7 @@ internal sealed partial class PeerService(
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
             PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
+            PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
             PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintRoom.Ask(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)

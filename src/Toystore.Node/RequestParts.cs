@@ -37,6 +37,7 @@ internal sealed class RequestParts
             Fitness = new LeaderFitness(seams.Store, leaders, basis.Cluster, basis.Clock),
             Foreground = basis.Foreground,
             Observer = new RequestObserver(basis.Self, basis.Counters, basis.Foreground, metrics, seams.Time),
+            Waits = seams.Activity?.Waits,
             Random = basis.Random,
             ShareTime = seams.ShareTime,
             BatchesSingleWrites = seams.BatchesSingleWrites,

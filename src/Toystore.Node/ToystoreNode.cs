@@ -10,6 +10,7 @@ using Toystore.Node.Access;
 using Toystore.Node.Backup;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;
+using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
@@ -80,6 +81,7 @@ public sealed partial class ToystoreNode
         _time = time;
         Clock = new ClusterClock(time, _options.ClockSkewMax);
         _events = new RecentEvents(time);
+        Activity = new ClientActivity(time);
         _loggers = new RememberingLoggers(loggers, _events);
         _logger = _loggers.CreateLogger<ToystoreNode>();
 
@@ -155,6 +157,16 @@ public sealed partial class ToystoreNode
 
     /// <summary>The users that this node's doors judge by, and its audit log.</summary>
     internal NodeAccess Access { get; }
+
+    /// <summary>The slow and frequent requests of this node's clients.</summary>
+    internal ClientActivity Activity { get; }
+
+    /// <summary>The slow, hot and big keys of the whole cluster.</summary>
+    /// <exception cref="ToystoreException">The node is not up.</exception>
+    internal ClusterInsight Insight =>
+        _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
+            ? engine.Insight
+            : throw new ToystoreException(Problem ?? "The node is starting.") { IsTransient = true };
 
     /// <summary>The cluster for backups and restores, and this node's own backups.</summary>
     internal BackupParts Backup { get; }
@@ -304,6 +316,7 @@ public sealed partial class ToystoreNode
                 RunAside = OwnThread.RunAsync,
                 ThreadsAside = Math.Max(2, Environment.ProcessorCount / 2),
                 Events = _events,
+                Activity = Activity,
                 Listeners = Listeners,
                 Scripts = Scripts,
                 RedisServer = () => RedisServer,

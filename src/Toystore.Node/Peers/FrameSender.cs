@@ -136,6 +136,11 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
                 return refusal;
             }
 
+            if (Version < FrameFormat.VersionOfInsight && reply is PeerReply.Ran { Times: not null } ran)
+            {
+                reply = ran with { Times = null };
+            }
+
             try
             {
                 _filling.Reply(

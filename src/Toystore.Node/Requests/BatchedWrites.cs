@@ -30,6 +30,7 @@ internal sealed partial class BatchedWrites
     private Replica.Group? _spare; // an earlier one that nobody uses any more; set on any thread
     private Task? _storing; // null if the store has answered
     private Replication? _replication;
+    private long _storesSince;
 
     public BatchedWrites(CoordinationParts parts, Coordinator coordinator, WriteDurability durability)
     {
@@ -125,6 +126,24 @@ internal sealed partial class BatchedWrites
             var ended = await outcome;
             CollectionsMarshal.AsSpan(_writes)[write].Outcome = ended is WriteOutcome.NotDone ? null : ended;
         }
+
+        NoteDiskWait();
+    }
+
+    private void NoteDiskWait()
+    {
+        if (_parts.Waits is not { } waits || !waits.IsLong(_storesSince, out var seconds))
+        {
+            return;
+        }
+
+        foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
+        {
+            if (write.Joined >= 0)
+            {
+                waits.Note(write.Key, _storesSince, new TimeSpent(Disk: seconds));
+            }
+        }
     }
 
     // A disk that hangs keeps a client waiting no longer than it would with a single write.
@@ -151,6 +170,7 @@ internal sealed partial class BatchedWrites
 
         _group ??= Interlocked.Exchange(ref _spare, null) ?? new Replica.Group(_parts.Replica, _durability.ToStore());
         _group.Expect(Count, cluster);
+        _storesSince = _parts.Time.GetTimestamp();
         var keys = new Prefetching(_parts.Store);
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -198,6 +218,7 @@ internal sealed partial class BatchedWrites
     // Sets the outcomes of writes to keys that no other node has.
     private void ConcludeHere()
     {
+        NoteDiskWait();
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
             write.Outcome =

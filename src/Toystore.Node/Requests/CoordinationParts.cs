@@ -32,6 +32,9 @@ internal sealed record CoordinationParts(
     /// <summary>Counts, times and traces clients' requests.</summary>
     public required RequestObserver Observer { get; init; }
 
+    /// <summary>The waits that explain slow requests; null if this node has no slow log.</summary>
+    public RecentWaits? Waits { get; init; }
+
     /// <summary>The calls to the leaders of slots.</summary>
     public required LeaderCalls Leaders { get; init; }
 

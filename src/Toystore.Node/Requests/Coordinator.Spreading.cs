@@ -136,6 +136,7 @@ internal sealed partial class Coordinator
             var durability = request.Options.Durability ?? parts.Limits.Durability;
             var self = request.Cluster.PositionOfSelf(request.Slot);
             var inPlaceOf = self < 0 ? OwnerToStandInFor(request) : -1;
+            var began = parts.Time.GetTimestamp();
             var local = before?.Local ?? await WriteHereAsync(request, write, durability.ToStore(), inPlaceOf);
             if (local.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed && attempt == 0)
             {
@@ -181,6 +182,7 @@ internal sealed partial class Coordinator
 
             var begun = request.Cluster;
             var written = await gathering.DecideAsync();
+            parts.Waits?.NoteDisk(request.Key, began);
             if (written.Newer.IsThere && written.State != WriteState.Done)
             {
                 if (written.State == WriteState.NotDone && attempt == 0 && await IsOvertakenAsync(written.Newer, request.Deadline))

@@ -361,7 +361,9 @@ internal sealed partial class ReadGathering : Gathering
     private async Unawaited AskSelfAsync()
     {
         var watch = _parts.Replica.Holds.Watch(_slot);
+        var began = _parts.Time.GetTimestamp();
         var held = _own is not null ? await _own : await _parts.Replica.ReadAsync(_key, CancellationToken.None);
+        _parts.Waits?.NoteDisk(_key, began);
         lock (_lock)
         {
             _underway--;

@@ -30,8 +30,11 @@ internal sealed partial class Router
             options.IsOfRedis && snapshot.RefusesWithoutMajority ? options with { Order = WriteOrder.Required, Sloppy = false } : options;
         if (options.DependsOnValue)
         {
+            var began = parts.Time.GetTimestamp();
+
             // The atomic operation may have used up its time on finding that the owners are away.
             var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
+            parts.Waits?.NoteLeader(key, began);
             return atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
                 ? await Leader.AddToShareAsync(snapshot, key, options, Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time))
                 : atomic;

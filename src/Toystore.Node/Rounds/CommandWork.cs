@@ -45,6 +45,8 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
 
     private TimeProvider Time => parts.Coordination.Time;
 
+    private bool ReportsTimes => parts.Coordination.Waits is not null;
+
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
     {
@@ -162,7 +164,14 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
 
                 var before = _keys.Journal.Count;
                 var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax || stopAt?.HasPassed(Time) == true;
+                var began = Time.GetTimestamp();
+                var waited = _round.Opened.WaitTime;
                 var outcome = isFull ? JobOutcome.NextRound : await runner.RunAsync(request, job);
+                if (ReportsTimes)
+                {
+                    request.NoteRun(job, Time.GetElapsedTime(began) - (_round.Opened.WaitTime - waited));
+                }
+
                 if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(request, job, outcome))
                 {
                     Skip(request, job, JobBatch.Alone, ref skipped);
@@ -193,6 +202,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             _round.Commit.AddReceiptOf(request);
         }
 
+        _round.StoresSince = _keys.Journal.Count > 0 ? Time.GetTimestamp() : null;
         return await _round.Changes.FinishAsync();
     }
 
@@ -213,8 +223,14 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <inheritdoc/>
     protected override void Answer(Exception? problem)
     {
+        var disk = _round.StoresSince is { } since ? Time.GetElapsedTime(since) : TimeSpan.Zero;
         foreach (var request in _requests)
         {
+            if (ReportsTimes && _round.Opened is { } opened)
+            {
+                request.NoteWaits(opened.LoadTime, disk, opened.IsLoading);
+            }
+
             if (problem is null && request.TryRestart())
             {
                 Queues!.Add(request);
@@ -279,6 +295,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         public OpenedKeys Opened;
         public JobChanges Changes;
         public PendingCommit Commit;
+        public long? StoresSince; // when the jobs had run; null if they have changed nothing
         public bool WritesLarge; // true while the work has a place among the large writes
     }
 }

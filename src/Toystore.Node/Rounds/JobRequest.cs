@@ -13,6 +13,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     private HashSet<Slot>? _foundSlots; // of keys that the jobs do not name; null unless one of these was busy in this round
     private QueryState? _firstQueries;
     private bool _hasRestarted;
+    private BatchTimes? _times; // null while everything has been fast
 
     /// <summary>The slot for which the sender has chosen this node.</summary>
     public Slot Slot => slot;
@@ -123,6 +124,29 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     /// <summary>Names the node that has to run the next job. If earlier jobs have replies, it is named when that job comes again.</summary>
     public void RedirectIfUnanswered(Redirect to) => Redirect = Replies.Count == 0 ? to : null;
 
+    /// <summary>Notes the running time of one of the jobs.</summary>
+    public void NoteRun(Job job, TimeSpan took)
+    {
+        if (took >= BatchTimes.Threshold)
+        {
+            _times = _times is { Runs.Length: > 0 } ? _times : (_times ?? BatchTimes.Zero) with { Runs = new TimeSpan[Jobs.Length] };
+            for (var index = 0; index < Jobs.Length; index++)
+            {
+                _times.Runs[index] += ReferenceEquals(Jobs[index], job) ? took : TimeSpan.Zero;
+            }
+        }
+    }
+
+    /// <summary>Notes the waits of a round (see <see cref="BatchTimes"/>).</summary>
+    public void NoteWaits(TimeSpan load, TimeSpan disk, bool isLoading)
+    {
+        if (load + disk >= BatchTimes.Threshold || isLoading)
+        {
+            var before = _times ?? BatchTimes.Zero;
+            _times = new BatchTimes(before.Load + load, before.Disk + disk, isLoading, before.Runs);
+        }
+    }
+
     /// <summary>Completes the request with its replies, or with an exception if there is one.</summary>
     public void Answer(Exception? problem)
     {
@@ -133,7 +157,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
 
         if (problem is null)
         {
-            Complete(new JobResult(Replies, Redirect));
+            Complete(new JobResult(Replies, Redirect, _times));
         }
         else
         {
@@ -178,4 +202,5 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
 /// <summary>The result of a <see cref="JobRequest"/>.</summary>
 /// <param name="Replies">The replies of the first jobs. Those after them have not run.</param>
 /// <param name="Redirect">The node that has to run the jobs, if none has run here; otherwise null.</param>
-internal readonly record struct JobResult(IReadOnlyList<Reply> Replies, Redirect? Redirect = null);
+/// <param name="Times">The time spent on the jobs; null if it was short.</param>
+internal readonly record struct JobResult(IReadOnlyList<Reply> Replies, Redirect? Redirect = null, BatchTimes? Times = null);

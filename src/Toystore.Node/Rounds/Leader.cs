@@ -91,9 +91,9 @@ internal sealed partial class Leader : ILeader
                 return refused;
             }
 
-            var (replies, redirect) = await RunAsync(request.Slot, batch, since, deadline);
+            var (replies, redirect, times) = await RunAsync(request.Slot, batch, since, deadline);
             return redirect is null
-                ? new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, replies)))
+                ? new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, replies))) { Times = times }
                 : new PeerReply.Redirected(redirect);
         }
         finally

@@ -52,6 +52,15 @@ internal sealed class OpenedKeys(
     /// <summary>The shifts of the node's clock when the round took its time.</summary>
     public int ClockShifts { get; } = authority.Parts.Coordination.Clock.Shifts;
 
+    /// <summary>The time spent loading keys.</summary>
+    public TimeSpan LoadTime { get; private set; }
+
+    /// <summary>The time spent loading keys, and waiting for their ballots.</summary>
+    public TimeSpan WaitTime => LoadTime + _ballotWait;
+
+    /// <summary>True if a key could not be opened in this round, which mostly means that it is still being loaded.</summary>
+    public bool IsLoading => _unopened is not null;
+
     private LeaderParts Parts => authority.Parts;
 
     private TimeProvider Time => Parts.Coordination.Time;
@@ -140,7 +149,9 @@ internal sealed class OpenedKeys(
             }
 
             BeginWanted(reads);
+            var asked = Time.GetTimestamp();
             await reads.AskAsync();
+            LoadTime += Time.GetElapsedTime(asked);
             await OpenBegunAsync(OpenedBytesMax);
         }
 
@@ -219,6 +230,7 @@ internal sealed class OpenedKeys(
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask OpenBegunAsync(long bytesMax)
     {
+        var began = Time.GetTimestamp();
         Queue<(Key Key, Task<StoredKey?> Opened)>? waiting = null;
         for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
         {
@@ -246,6 +258,7 @@ internal sealed class OpenedKeys(
 
         begun.Clear();
         _begunKeys = null;
+        LoadTime += Time.GetElapsedTime(began);
     }
 
     private void Add(Key key, StoredKey? stored)

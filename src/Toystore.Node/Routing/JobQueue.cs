@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
@@ -34,10 +35,14 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
     /// <summary>The number of times that a job was considered for a batch.</summary>
     public long Visits { get; private set; }
 
+    /// <summary>The place to note the times of slow jobs; null for none.</summary>
+    public RecentWaits? Waits { get; init; }
+
     /// <summary>Adds a job behind the others of its chain, and returns its reply.</summary>
     public ValueTask<Reply> RunAsync(PendingJob job)
     {
         job.WaitsSince = time.GetTimestamp();
+        job.ArrivedAt = job.WaitsSince;
         using var change = BeginChange();
         job.Number = _arrived++;
         PendingJob? earlier = null;
@@ -125,6 +130,11 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
 
     private void End(PendingJob job, Reply? reply, Exception? problem = null)
     {
+        if (Waits is not null)
+        {
+            JobTimes.Note(job, Waits);
+        }
+
         job.Stage = JobStage.Ended;
         job.Job.Client?.Jobs -= 1;
         (_effects.Ended ??= new(1)).Add((job, reply, problem));

@@ -30,7 +30,7 @@ internal sealed partial class JobRouter
         _parts = parts;
         _leader = leader;
         var patience = 2 * parts.Limits.Timeout; // a job is a read and then a write
-        _queue = new JobQueue(patience, parts.Time, BeginSending);
+        _queue = new JobQueue(patience, parts.Time, BeginSending) { Waits = parts.Waits };
     }
 
     /// <summary>Runs a job after the earlier ones of its client's chain. Without a slot, the hub runs it.</summary>
@@ -145,11 +145,16 @@ internal sealed partial class JobRouter
     {
         var began = _parts.Time.GetTimestamp();
         var timeout = batch.IsLarge ? LargeChange.Timeout : _parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * batch.Bytes);
+        foreach (var job in batch.Jobs)
+        {
+            job.Times?.BeginAttempt(_parts.Time);
+        }
+
         IReadOnlyList<Reply> replies;
         try
         {
             Activity.Current = batch.Jobs.Find(static job => job.Span is not null)?.Span;
-            replies = await SendAsync(Sending.Of(batch), Deadline.After(timeout, _parts.Time));
+            replies = await SendAsync(Sending.Of(batch) with { Pending = batch.Jobs }, Deadline.After(timeout, _parts.Time));
         }
         catch (Exception problem)
         {
@@ -179,6 +184,11 @@ internal sealed partial class JobRouter
                 node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll)
                 : _leader.RefusalOf(slot, batch) is { } refused ? Attempt.NotRun(refused)
                 : Attempt.Of(await _leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
+            if (attempt.Times is { } times && sending.Pending is { } pending)
+            {
+                JobTimes.Add(pending, times, _parts.Time.GetTimestamp());
+            }
+
             if (attempt.Instead is not { } reply)
             {
                 NoteLeader(sending, choice, attempt.Replies);
@@ -272,11 +282,11 @@ internal sealed partial class JobRouter
         var reply = await _parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, canBeRepeated);
         switch (reply)
         {
-            case PeerReply.Ran(var bytes)
+            case PeerReply.Ran(var bytes) { Times: var times }
                 when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
                 return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
                     ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
-                    : Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies);
+                    : Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies, times);
             case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
                 return await _parts.LearnAsync(newer, deadline) is null ? Attempt.NotRun(reply) : Attempt.Answered([]);
             case PeerReply.Redirected or PeerReply.StaleEpoch or PeerReply.Refused or PeerReply.Overloaded or PeerReply.Unreachable:
@@ -313,6 +323,8 @@ internal sealed partial class JobRouter
 
         public Receipt? Asked { get; init; } // the receipt that the only job asks for
 
+        public List<PendingJob>? Pending { get; init; } // the same jobs in their queue
+
         public static Sending Of(OutgoingBatch batch)
         {
             var jobs = new Job[batch.Jobs.Count];
@@ -345,13 +357,13 @@ internal sealed partial class JobRouter
     }
 
     // The answer of one node: the replies of the first jobs, or the reply that came instead, in which case nothing was changed.
-    private readonly record struct Attempt(IReadOnlyList<Reply> Replies, PeerReply? Instead)
+    private readonly record struct Attempt(IReadOnlyList<Reply> Replies, PeerReply? Instead, BatchTimes? Times = null)
     {
-        public static Attempt Answered(IReadOnlyList<Reply> replies) => new(replies, null);
+        public static Attempt Answered(IReadOnlyList<Reply> replies, BatchTimes? times = null) => new(replies, null, times);
 
         public static Attempt NotRun(PeerReply reply) => new([], reply);
 
         public static Attempt Of(JobResult result) =>
-            result.Redirect is { } to ? NotRun(new PeerReply.Redirected(to)) : Answered(result.Replies);
+            result.Redirect is { } to ? NotRun(new PeerReply.Redirected(to)) : Answered(result.Replies, result.Times);
     }
 }

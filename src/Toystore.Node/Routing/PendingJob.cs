@@ -66,6 +66,12 @@ internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<
     /// <summary>The index in <see cref="Slots"/> of the slot that it has last waited for.</summary>
     public int AwaitedSlot { get; set; }
 
+    /// <summary>The timestamp at which it joined the queue.</summary>
+    public long ArrivedAt { get; set; }
+
+    /// <summary>The times that leaders have reported for it; null if all were short.</summary>
+    public JobTimes? Times { get; set; }
+
     /// <summary>The timestamp from which its timeout runs. It moves on while the jobs ahead of it succeed.</summary>
     public long WaitsSince { get; set; }
 

@@ -15,42 +15,11 @@ internal static class KeyName
     /// <summary>The message for text that <see cref="TryReadBytes"/> rejects.</summary>
     public const string BadEscape = "A backslash must be followed by x and two hexadecimal digits, or by another backslash.";
 
-    private const int ByteOrderMark = 0xfeff; // browsers drop it from the start of a text
-
     /// <summary>Returns the name of a key as text, without its database.</summary>
     public static string Of(Key key) => OfBytes(Databases.NameOf(key.Span));
 
     /// <summary>Returns bytes of any length as text, in the same form as keys.</summary>
-    public static string OfBytes(ReadOnlySpan<byte> bytes)
-    {
-        var text = new StringBuilder(bytes.Length);
-        while (!bytes.IsEmpty)
-        {
-            if (
-                Rune.DecodeFromUtf8(bytes, out var rune, out var consumed) == OperationStatus.Done
-                && !Rune.IsControl(rune)
-                && rune.Value is not ('\\' or ByteOrderMark)
-            )
-            {
-                text.Append(rune.ToString());
-            }
-            else if (rune.Value == '\\')
-            {
-                text.Append(@"\\");
-            }
-            else
-            {
-                foreach (var each in bytes[..consumed])
-                {
-                    text.Append(CultureInfo.InvariantCulture, $"\\x{each:x2}");
-                }
-            }
-
-            bytes = bytes[consumed..];
-        }
-
-        return text.ToString();
-    }
+    public static string OfBytes(ReadOnlySpan<byte> bytes) => Printable.Escaped(bytes);
 
     /// <summary>
     /// Parses text in the form that <see cref="Of"/> writes. If that fails, returns false, and <paramref name="problem"/> says in a

@@ -40,6 +40,9 @@ internal sealed class Visitor(IServiceProvider services)
     public GuardedBackup? Backup =>
         May(GuardedBackup.BackUp) && ClusterServices.Of(services).Node is { } node ? new(node.Backup, Caller) : null;
 
+    /// <summary>The slow, hot and big keys; null if this process has no node.</summary>
+    public GuardedInsight? Insight => ClusterServices.Of(services).Node is { } node ? new(node, Caller) : null;
+
     /// <summary>True if the page of users has anything to show.</summary>
     public bool SeesUsers => Caller.Access.Node is not null && May(GuardedCluster.ListUsers);
 

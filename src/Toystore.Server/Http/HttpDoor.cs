@@ -28,7 +28,6 @@ internal sealed class HttpDoor(
     private const string Exporter = "toystore-export"; // the User-Agent of `toystore export`
 
     private readonly AccessPassage _passage = new(access, "http");
-    private readonly KeyRoutes _keys = new(store, options, rooms, time);
     private readonly EventStreams _streams = new(rooms.BacklogsWith(logger), rooms.Watched, time);
     private readonly HealthRoutes _health = new(health);
     private readonly CopiesHeader? _copies = health is null ? null : new CopiesHeader(health);
@@ -121,7 +120,7 @@ internal sealed class HttpDoor(
         if (path.StartsWith("keys/", StringComparison.Ordinal))
         {
             var its = StoreOf(caller, context).InDatabase(database);
-            return (its == store ? _keys : new KeyRoutes(its, options, rooms, time)).Handle(context, target, path[5..]);
+            return new KeyRoutes(its, options, rooms, time).Handle(context, target, path[5..]);
         }
 
         if (path is "keys")
@@ -137,7 +136,7 @@ internal sealed class HttpDoor(
 
         if (path is "commands" or "transactions" || path.StartsWith("channels/", StringComparison.Ordinal))
         {
-            var routes = new CommandRoutes(new GuardedStore(store, caller, throws: true).InDatabase(database), options, rooms, _streams);
+            var routes = new CommandRoutes(new GuardedStore(Observed(caller), caller, throws: true).InDatabase(database), options, rooms, _streams);
             return path is "commands" or "transactions"
                 ? routes.HandleCommand(context, target, isTransaction: path is "transactions")
                 : routes.HandleChannel(context, target, path[9..]);
@@ -151,6 +150,11 @@ internal sealed class HttpDoor(
         if (path.StartsWith("backup", StringComparison.Ordinal) && cluster.Node is { } node)
         {
             return new BackupRoutes(new GuardedBackup(node.Backup, caller), rooms).HandleAsync(context, path[6..].ToString());
+        }
+
+        if (path is "cluster/slow" or "cluster/hot" or "cluster/big" && cluster.Node is not null)
+        {
+            return new InsightRoutes(new GuardedInsight(cluster.Node, caller), _streams).HandleAsync(context, target, path[8..].ToString());
         }
 
         var guarded = new GuardedCluster(cluster, caller);
@@ -174,8 +178,10 @@ internal sealed class HttpDoor(
     {
         _copies?.Set(context.Response);
         var isFinal = access.Node is null || caller.Identity.IsLasting || (access.Now.IsKnown && HttpMethods.IsGet(context.Request.Method));
-        return caller.IsUnchecked && isFinal ? store : new GuardedStore(store, caller, throws: true);
+        return caller.IsUnchecked && isFinal ? Observed(caller) : new GuardedStore(Observed(caller), caller, throws: true);
     }
+
+    private IToystore Observed(Caller caller) => cluster.Node is { } node ? new CallerStore(store, node, caller) : store;
 
     // A client that has proved who it is may change the cluster from another machine, and over TLS also its keys.
     private ClusterRoutes ClusterRoutesOf(GuardedCluster guarded, Caller caller, HttpContext context)

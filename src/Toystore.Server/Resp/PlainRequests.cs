@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Insight;
 using Toystore.Node.Requests;
 using Toystore.Node.Routing;
 using Toystore.Storage;
@@ -65,9 +66,9 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
     /// </summary>
-    public bool TryAdd(DoorBatches batches, Command command, RunKind kind, RespRequest request, RespSession session, SlowLog slow)
+    public bool TryAdd(DoorBatches batches, Command command, RunKind kind, RespRequest request, RespSession session)
     {
-        Began = _entries.Count == 0 ? slow.Now : Began;
+        Began = _entries.Count == 0 ? time.GetTimestamp() : Began;
         var isAdded =
             kind == RunKind.PackedRead ? TryAddPackedRead(batches, command, request, session.Version)
             : ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
@@ -169,10 +170,10 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return keys;
     }
 
-    /// <summary>Records the requests in the statistics of their commands, and in the log of slow ones.</summary>
-    public void Observe(SlowLog slow, RespSession session, long began)
+    /// <summary>Records the requests in the statistics of their commands, the sampler and the slow log.</summary>
+    public void Observe(RequestRecorder recorder, long began)
     {
-        var took = slow.TookSince(began);
+        var took = time.GetElapsedTime(began);
         var entries = CollectionsMarshal.AsSpan(_entries);
         foreach (var command in _used)
         {
@@ -188,11 +189,20 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             command.Calls.Add(new TimeSpan(took.Ticks * keys / entries.Length), calls);
         }
 
-        if (SlowLog.IsSlow(took))
+        var selection = recorder.Select(entries.Length, began);
+        var isSlow = SlowLog.IsSlow(took);
+        for (var index = 0; index < entries.Length; index++)
         {
-            foreach (var entry in _entries.Where(static entry => entry.IsFirst))
+            ref readonly var entry = ref entries[index];
+            if (selection.Has(index) && entry.IsFirst)
             {
-                slow.Observe(session, entry.Request, began);
+                recorder.Sample(entry.Command, entry.Request, selection);
+            }
+
+            if (isSlow && entry.IsFirst)
+            {
+                // The first request stands for the batch among the slowest commands, or one stall would fill that list.
+                recorder.LogSlow(index == 0 ? entry.Command : null, entry.Request, Began, took);
             }
         }
     }

@@ -67,7 +67,7 @@ internal sealed partial class RespConnection
             return false;
         }
 
-        if (!_plain.TryAdd(batches!, command, _joiningAs, request, session, slow))
+        if (!_plain.TryAdd(batches!, command, _joiningAs, request, session))
         {
             NoteNotJoined();
             return false;

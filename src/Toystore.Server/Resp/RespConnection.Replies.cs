@@ -126,10 +126,10 @@ internal sealed partial class RespConnection
         using var room = place;
         if (pending.Request is { } request)
         {
-            Observe(pending.Command, request, Math.Max(pending.Began, _readyAt), reply); // time spent waiting for other replies does not count
+            Observe(pending.Command, request, pending.Began, reply, nextSince: Math.Max(pending.Began, _readyAt));
         }
 
-        _readyAt = slow.Now;
+        _readyAt = time.GetTimestamp();
 
         if (isOpen)
         {
@@ -177,7 +177,7 @@ internal sealed partial class RespConnection
 
         // Time spent waiting for other replies does not count.
         Answer(plain, isOpen ? plain.Replies.Span[sent..] : default, Math.Max(plain.Began, _readyAt));
-        _readyAt = slow.Now;
+        _readyAt = time.GetTimestamp();
         lock (_spares)
         {
             if (_spares.Count < SparesMax)
@@ -200,7 +200,7 @@ internal sealed partial class RespConnection
     {
         _isLong = false;
         pipe.Output.Write(replies);
-        plain.Observe(slow, session, began);
+        plain.Observe(recorder, began);
         plain.Clear();
     }
 

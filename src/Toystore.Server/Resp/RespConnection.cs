@@ -20,7 +20,7 @@ internal sealed partial class RespConnection(
     RespSession session,
     CommandTable commands,
     Connections connections,
-    SlowLog slow,
+    RequestRecorder recorder,
     int bulkBytesMax,
     ValueRooms rooms,
     DoorBatches? batches,
@@ -260,7 +260,7 @@ internal sealed partial class RespConnection(
             (command, problem, waits) = (null, refusal, false);
         }
 
-        var (isSilent, began) = (session.Silence != Silence.None && !ClientCommand.WantsReplies(request), slow.Now);
+        var (isSilent, began) = (session.Silence != Silence.None && !ClientCommand.WantsReplies(request), time.GetTimestamp());
         session.Silence = session.Silence == Silence.Next ? Silence.None : session.Silence;
         session.LastRequest = began;
         session.LastCommand = command?.NameOf(request) ?? session.LastCommand;
@@ -347,9 +347,9 @@ internal sealed partial class RespConnection(
         return true;
     }
 
-    private void Observe(Command? command, RespRequest request, long began, Reply reply)
+    private void Observe(Command? command, RespRequest request, long began, Reply reply, long? nextSince = null)
     {
-        var took = slow.Observe(session, request, began);
+        var took = recorder.Record(command, request, began, nextSince ?? began);
         command?.Calls.Add(took, reply is Reply.Error);
         connections.Stats.Observe(reply);
     }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Node;
+using Toystore.Node.Insight;
 using Toystore.Node.Publishing;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
@@ -24,7 +25,7 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly IToystore _store;
     private readonly OwnerCommands _owners;
     private readonly Connections _connections;
-    private readonly SlowLog _slow;
+    private readonly ClientActivity _activity;
     private readonly CommandTable _commands;
     private readonly int _valueBytesMax;
     private readonly ValueRooms _rooms;
@@ -46,11 +47,11 @@ internal sealed class RespDoor : ConnectionHandler
         ToystoreNode? node = null
     )
     {
-        (_logger, _time, _connections, _slow) = (
+        (_logger, _time, _connections, _activity) = (
             logger,
             time,
             new Connections(time) { Tracker = new Tracker(() => node?.Feed) },
-            new SlowLog(time)
+            node is not null && options.SentinelName is null ? node.Activity : new ClientActivity(time)
         );
         _batches = node is null ? null : new DoorBatches(node, time);
         (_valueBytesMax, _access, _rooms) = (
@@ -86,7 +87,7 @@ internal sealed class RespDoor : ConnectionHandler
         [
             .. new ConnectionCommands(_connections, _access, role, listeners).All,
             .. messages.All,
-            .. new ServerCommands(() => _commands!, _slow, info, role, notifications, time).All,
+            .. new ServerCommands(() => _commands!, _activity.Slow, info, role, notifications, time).All,
         ];
         _commands = _sentinel is not null
             ? new CommandTable([.. common.Where(SentinelCommands.Shares), .. _sentinel.All]) { Advice = SentinelCommands.Advice }
@@ -148,7 +149,7 @@ internal sealed class RespDoor : ConnectionHandler
                 session,
                 _commands,
                 _connections,
-                _slow,
+                new RequestRecorder(_activity, session, _time),
                 _valueBytesMax,
                 _rooms,
                 _batches,

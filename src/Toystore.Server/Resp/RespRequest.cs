@@ -1,5 +1,6 @@
 using System.Buffers;
 using Toystore.Commands;
+using Toystore.Node.Jobs;
 
 namespace Toystore.Server.Resp;
 
@@ -45,6 +46,9 @@ internal sealed class RespRequest : Words, IDisposable
 
     /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
     public TrackedRequest? Tracked { get; set; }
+
+    /// <summary>The job that an <c>EXEC</c> has run; null for other requests.</summary>
+    public Job? Transaction { get; set; }
 
     /// <summary>The total length of the words, in bytes.</summary>
     public int Length => _length;
@@ -190,6 +194,7 @@ internal sealed class RespRequest : Words, IDisposable
         _places?.ForEach(static place => place.Dispose());
         _places = null;
         Tracked = null;
+        Transaction = null;
     }
 
     // A large argument gets an array of its exact length. A rented array could be twice as long, and would be kept in the pool. Many large

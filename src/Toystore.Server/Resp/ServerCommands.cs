@@ -1,5 +1,6 @@
 using System.Text;
 using Toystore.Commands;
+using Toystore.Node.Insight;
 
 namespace Toystore.Server.Resp;
 
@@ -183,8 +184,8 @@ internal sealed class ServerCommands(
                                     new Reply.Integer(each.At.ToUnixTimeSeconds()),
                                     new Reply.Integer((long)each.Took.TotalMicroseconds),
                                     Reply.Of(each.Words.Select(word => (Reply)new Reply.Bulk(word))),
-                                    Reply.Of(each.Address),
-                                    Reply.Of(each.Name),
+                                    Reply.Of(each.Client.Address),
+                                    Reply.Of(each.Client.Name),
                                 ])
                         )
                 );

@@ -23,7 +23,7 @@ internal static class TransactionCommands
                 IgnoresPauses = true,
                 IsAlone = false,
             },
-            Own("exec", 1, (session, request) => RunAsync(session, request.Tracked?.Footprint)) with
+            Own("exec", 1, RunAsync) with
             {
                 Writes = true,
             },
@@ -120,7 +120,7 @@ internal static class TransactionCommands
         return problem ?? Reply.Ok;
     }
 
-    private static async ValueTask<Reply> RunAsync(RespSession session, Footprint? footprint)
+    private static async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {
         var (transaction, watched) = End(session);
         if (transaction is not { IsSpoiled: false, Requests: var requests })
@@ -170,12 +170,13 @@ internal static class TransactionCommands
         var job = new Job(Translated(requests, isInJob, replies))
         {
             IsTransaction = true,
-            Footprint = footprint,
+            Footprint = request.Tracked?.Footprint,
             User = requests.Any(static each => each.Command is { IsScript: true } or { InTransaction.ListsKeys: true })
                 ? caller.UserOfScripts()
                 : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };
+        request.Transaction = job;
         var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await session.Keys.RunAsync(job);
         if (ran is not Reply.Array(var stored))
         {

@@ -30,6 +30,7 @@ public sealed class AccessibilityTests : LocalClusterTests
         ("keys?view=changes", "Watching these keys"),
         ("keys?key=events", "mailers"),
         ("queues", "mailers"),
+        ("insight", "Largest keys and prefixes"),
         ("healing", "owners compare their data"),
         ("events", "is up (incarnation"),
         ("play", "alive"),

@@ -31,6 +31,7 @@ public sealed class LayerTests
         "Backup",
         "Changes",
         "Access",
+        "Insight",
         "Operators",
     ];
 

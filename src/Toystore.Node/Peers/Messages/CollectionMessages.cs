@@ -108,12 +108,20 @@ internal abstract partial record PeerReply
     /// <summary>The replies of the first jobs of a <see cref="PeerRequest.RunJobs"/>. Those after them have not run.</summary>
     public sealed record Ran(ReadOnlyMemory<byte> Replies) : PeerReply
     {
+        /// <summary>The time that the leader has spent on the jobs; null if it was short.</summary>
+        public BatchTimes? Times { get; init; }
+
         internal override FrameType Type => FrameType.Ran;
 
-        internal override long PayloadBound => Replies.Length;
+        internal override long PayloadBound => Replies.Length + (Times?.PayloadBound ?? 0);
 
-        internal override void Write(FrameWriter to) => to.Bytes(Replies.Span);
+        internal override void Write(FrameWriter to)
+        {
+            to.Bytes(Replies.Span);
+            Times?.Write(to);
+        }
 
-        internal static PeerReply Parse(ref ByteReader from) => new Ran(from.Bytes());
+        internal static PeerReply Parse(ref ByteReader from) =>
+            new Ran(from.Bytes()) { Times = from.IsAtEnd ? null : BatchTimes.Parse(ref from) };
     }
 }

@@ -81,6 +81,9 @@ internal static class FrameFormat
     /// <summary>The first version in which <see cref="PeerRequest.Many"/> may ask for containers.</summary>
     public const ushort VersionOfManyContainers = 12;
 
+    /// <summary>The first version that has <see cref="PeerRequest.Insight"/> and <see cref="PeerReply.Ran.Times"/>.</summary>
+    public const ushort VersionOfInsight = 12;
+
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
     /// </summary>
@@ -248,6 +251,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.Caches"/>.</summary>
     AskCaches = 48,
 
+    /// <summary><see cref="PeerRequest.Insight"/>.</summary>
+    AskInsight = 50,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -361,6 +367,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Caches"/>.</summary>
     TellCaches = 112,
+
+    /// <summary><see cref="PeerReply.Insight"/>.</summary>
+    TellInsight = 114,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

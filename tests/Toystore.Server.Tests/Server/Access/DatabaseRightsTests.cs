@@ -113,7 +113,7 @@ public sealed class DatabaseRightsTests : IAsyncLifetime
         await using var client = await ConnectAsync("db=0");
         await using var monitor = await _server.ConnectAsync("u");
         await monitor.AskAsync("MONITOR");
-        await _admin.AskAsync("BLPOP secret 0.02");
+        await InsightRightsTests.RunSlowScriptAsync(_admin, "secret");
         Assert.DoesNotContain("secret", await AskAsync(client, "PING; SLOWLOG GET"), StringComparison.Ordinal);
         Assert.EndsWith("\"PING\"", await monitor.ReplyAsync(), StringComparison.Ordinal);
     }

@@ -299,7 +299,7 @@ public sealed class RedisRightsTests
         await server.SetAsync("u", "+@all ~a");
         await using var admin = await server.ConnectAsync();
         await using var client = await server.ConnectAsync("u");
-        await admin.AskAsync("BLPOP secret 0.02");
+        await InsightRightsTests.RunSlowScriptAsync(admin, "secret");
         Assert.Contains("secret", await admin.AskAsync("SLOWLOG GET"), StringComparison.Ordinal);
         Assert.DoesNotContain("secret", await client.AskAsync("SLOWLOG GET"), StringComparison.Ordinal);
     }

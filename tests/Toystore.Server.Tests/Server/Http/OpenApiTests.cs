@@ -85,7 +85,9 @@ public sealed class OpenApiTests
 
         // Those routes need a node: HttpRightsTests has one.
         static bool NeedsNoNode(string scene) =>
-            !scene.Contains("/v1/access/", StringComparison.Ordinal) && !scene.Contains("/v1/backup", StringComparison.Ordinal);
+            !scene.Contains("/v1/access/", StringComparison.Ordinal)
+            && !scene.Contains("/v1/backup", StringComparison.Ordinal)
+            && scene.Split(' ')[1] is not ("/v1/cluster/slow" or "/v1/cluster/hot" or "/v1/cluster/big");
     }
 
     [Fact]

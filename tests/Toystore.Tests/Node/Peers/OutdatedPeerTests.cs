@@ -86,6 +86,14 @@ public sealed class OutdatedPeerTests
         Assert.Equal(0, both.Peers.Evidence(Neighbours.Answerer).Broken);
     }
 
+    [Fact]
+    public async Task An_older_release_gets_the_replies_of_slow_jobs_without_their_times()
+    {
+        await using var both = await new Neighbours { AskerOptions = Older(new Neighbours().AskerOptions) }.ListenAsync();
+        both.Handler = (_, _) => new(new PeerReply.Ran(new byte[] { 1 }) { Times = BatchTimes.Zero });
+        Assert.Null(Assert.IsType<PeerReply.Ran>(await both.AskAsync(Neighbours.Digest('a'))).Times);
+    }
+
     private static PeerOptions Older(PeerOptions options) =>
         new()
         {

@@ -326,6 +326,7 @@ internal static class PeerGen
         ),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Watch(bytes)),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Caches(bytes)),
+        Bytes.Select(bytes => (PeerRequest)new PeerRequest.Insight(bytes)),
         Gen.Select(Gen.Enum<ScriptAction>(), Bytes, (action, source) => (PeerRequest)new PeerRequest.Scripts(action, source)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadDigest(key)),
         Gen.Select(Key, Containers, Gen.Enum<Durability>(), Gen.Bool, Gen.Bool, (key, container, durability, tell, completes) =>
@@ -401,12 +402,16 @@ internal static class PeerGen
             (PeerReply)new PeerReply.HeldValue(digest, value)
         ),
         Bytes.Select(replies => (PeerReply)new PeerReply.Ran(replies)),
+        Gen.Select(Bytes, Gen.Bool, Gen.UInt.Select(micros => TimeSpan.FromMicroseconds(micros)).Array[2, 6], (replies, isLoading, times) =>
+            (PeerReply)new PeerReply.Ran(replies) { Times = new BatchTimes(times[0], times[1], isLoading, times[2..]) }
+        ),
         Gen.Long.Select(receivers => (PeerReply)new PeerReply.Published(receivers)),
         Gen.Select(Names, Gen.Long, (names, listeners) =>
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
         ),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Watch(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Caches(bytes)),
+        Bytes.Select(bytes => (PeerReply)new PeerReply.Insight(bytes)),
         Names.Select(sources => (PeerReply)new PeerReply.Scripts(sources)),
         Gen.Select(Containers, Gen.Bool, (container, unknowing) => (PeerReply)new PeerReply.Held(container, unknowing)),
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),

@@ -1,0 +1,68 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Toystore.Client;
+
+/// <content>The reports on slow, hot and big keys.</content>
+public sealed partial class ToystoreHttpClient
+{
+    private const string Reports = "reports on slow, hot and big keys";
+
+    /// <summary>Returns the slowest commands of the last seconds.</summary>
+    internal Task<SlowReport> SlowAsync(int seconds, int rows, CancellationToken cancellationToken) =>
+        ReportAsync($"/v1/cluster/slow?last={seconds}&limit={rows}", InsightWire.Default.SlowReport, cancellationToken);
+
+    /// <summary>Returns the busiest keys and commands.</summary>
+    internal Task<HotReport> HotAsync(int rows, CancellationToken cancellationToken) =>
+        ReportAsync($"/v1/cluster/hot?limit={rows}", InsightWire.Default.HotReport, cancellationToken);
+
+    /// <summary>Scans the sizes of keys. If its node fails, the scan starts over at another one.</summary>
+    /// <exception cref="ClusterUnreachableException">The request was refused, or no node answers.</exception>
+    internal async Task<BigReport> BigAsync(byte[] prefix, int rows, Action<BigReport> progress, CancellationToken cancellationToken)
+    {
+        var call = new StreamCall<BigReport>(_sender, _options.TimeProvider, (node, _) => RequestTo(node), ReadEvent)
+        {
+            Feature = Reports,
+            WaitsForCluster = false,
+        };
+        try
+        {
+            return await call.RunAsync(cancellationToken).FirstAsync(IsLast, cancellationToken);
+        }
+        catch (ToystoreException problem)
+        {
+            throw new ClusterUnreachableException(problem.Message, problem) { IsRejection = !problem.IsTransient };
+        }
+
+        bool IsLast(BigReport report)
+        {
+            progress(report);
+            return report.Done;
+        }
+
+        HttpRequestMessage RequestTo(Uri node)
+        {
+            var request = Requests.To(node, HttpMethod.Get, $"/v1/cluster/big?limit={rows}&prefix={KeyPath.Encode(prefix)}");
+            request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
+            return request;
+        }
+
+        // A ping is an empty object.
+        static BigReport? ReadEvent(ReadOnlySpan<byte> json) =>
+            json.SequenceEqual("{}"u8) ? null : JsonSerializer.Deserialize(json, InsightWire.Default.BigReport);
+    }
+
+    private async Task<T> ReportAsync<T>(string target, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    {
+        var sent = await _sender.SendAsync(
+            node => Requests.To(node, HttpMethod.Get, target),
+            repeatable: true,
+            _options.ListTimeout,
+            cancellationToken
+        );
+        return sent is Sent.Answered({ Status: HttpStatusCode.NotFound } answer)
+            ? throw new ClusterUnreachableException($"{answer.Node} does not support {Reports}: upgrade it.") { IsRejection = true }
+            : Read(sent, type);
+    }
+}

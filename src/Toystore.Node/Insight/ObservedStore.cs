@@ -1,0 +1,159 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Insight;
+
+/// <summary>Samples the calls of one HTTP or embedded client, and logs the slow ones.</summary>
+/// <param name="store">The store.</param>
+/// <param name="activity">The sampler and the slow log.</param>
+/// <param name="time">The node's clock.</param>
+internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvider time) : DelegatingToystore(store)
+{
+    /// <summary>The client. Only a slow call asks for it.</summary>
+    protected virtual RequestClient Client => new("embedded", "", "", "");
+
+    /// <inheritdoc/>
+    public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
+        ObserveAsync(Begin(Operation.Get, key), base.GetAsync(key, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<WriteOutcome> PutAsync(
+        Key key,
+        Value value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.Put, key), base.PutAsync(key, value, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<WriteOutcome> DeleteAsync(
+        Key key,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.Delete, key), base.DeleteAsync(key, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<WriteOutcome> UpdateAsync(
+        Key key,
+        Update update,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.Update, key), base.UpdateAsync(key, update, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        ObserveAsync(Begin(Operation.List, key: default), base.ListAsync(options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.GetElements, key), base.GetElementsAsync(key, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<ElementWriteOutcome> AddElementsAsync(
+        Key key,
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.AddElements, key), base.AddElementsAsync(key, type, elements, options, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<ElementWriteOutcome> RemoveElementsAsync(
+        Key key,
+        IReadOnlyList<ReadOnlyMemory<byte>> names,
+        CancellationToken cancellationToken = default
+    ) => ObserveAsync(Begin(Operation.RemoveElements, key), base.RemoveElementsAsync(key, names, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
+        ObserveAsync(new Call(time.GetTimestamp(), command), base.ExecuteAsync(command, cancellationToken));
+
+    /// <inheritdoc/>
+    public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        ObserveAsync(new Call(time.GetTimestamp(), request), base.RunAsync(request, cancellationToken));
+
+    private Call Begin(Operation operation, Key key) => new(time.GetTimestamp(), operation.Name, key);
+
+    private ValueTask<T> ObserveAsync<T>(Call call, ValueTask<T> running)
+    {
+        if (!running.IsCompleted)
+        {
+            return EndAsync(call, running);
+        }
+
+        End(call);
+        return running;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<T> EndAsync<T>(Call call, ValueTask<T> running)
+    {
+        try
+        {
+            return await running;
+        }
+        finally
+        {
+            End(call);
+        }
+    }
+
+    private void End(Call call)
+    {
+        var took = time.GetElapsedTime(call.Began);
+        var selection = activity.Sampler.Select(requests: 1, call.Began);
+        if (!(selection.Has(0) || SlowLog.IsSlow(took)) || Summarize(call) is not { } request)
+        {
+            return;
+        }
+
+        if (selection.Has(0))
+        {
+            activity.Sampler.Add(request, selection);
+        }
+
+        if (SlowLog.IsSlow(took))
+        {
+            var words = request.Keys is [var key, ..] ? Words.Of(request.Command, Databases.NameOf(key)) : Words.Of(request.Command);
+            activity.Slow.Add(request, words, Client, call.Began, took);
+        }
+    }
+
+    // Returns null for an invalid command.
+    private static RequestSummary? Summarize(Call call) =>
+        call.Subject switch
+        {
+            string operation => new RequestSummary(operation, call.Key.Length == 0 ? [] : [call.Key]),
+            KeyCommand(var name, var key, var arguments) => Summarize(name, [Databases.NameOf(key), .. arguments], Databases.Of(key.Span)),
+            CommandRequest { Database: >= 0 and < Databases.Count } request => Summarize(request),
+            _ => null,
+        };
+
+    private static RequestSummary? Summarize(CommandRequest request)
+    {
+        var commands = request.Commands.Select(command => Summarize(command.Name, command.Arguments, request.Database));
+        return request.IsTransaction
+            ? new RequestSummary("exec", [.. commands.SelectMany(static each => each?.Keys ?? []).Distinct().Take(RequestSummary.KeysMax)])
+            : commands.FirstOrDefault();
+    }
+
+    private static RequestSummary? Summarize(string name, IReadOnlyList<ReadOnlyMemory<byte>> arguments, int database)
+    {
+        // The table has no row for EVALSHA, whose arguments are those of EVAL.
+        var known = name.ToLowerInvariant();
+        var row = known is "evalsha" or "evalsha_ro" ? "eval" : known;
+        var words = new WordList([Encoding.UTF8.GetBytes(row), .. arguments]) { Database = database };
+        return words.Command is { Users: CommandUsers.All or CommandUsers.Clients } command && command.Takes(words.Count)
+            ? RequestSummary.Of(known, command, words, command.KeysOf(words))
+            : null;
+    }
+
+    // Subject: the name of an operation on Key, a KeyCommand or a CommandRequest.
+    private readonly record struct Call(long Began, object? Subject, Key Key = default);
+}

@@ -1,0 +1,210 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Access;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Collections;
+using Toystore.Node.Requests;
+using Toystore.Storage;
+
+namespace Toystore.Node.Insight;
+
+/// <summary>
+/// Reads one page of a size scan from this node's store, without using the collection cache. For one use.
+/// </summary>
+/// <remarks>
+/// Element records are scattered over their slot, and one slot may hold millions of collections. So elements are skipped where the scan
+/// meets them, and looked up by name when it reaches their key. Only one collection is unfinished at a time.
+/// </remarks>
+internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, Permit permit)
+{
+    private const int PageRecords = 2048;
+    private const int ReadRecords = 512;
+    private const int ReadBytes = 4 << 20;
+    private const int ReadCost = 4; // each call to the store counts as this many records
+
+    private readonly SizeTotals _totals = new();
+    private readonly UnixTime _now = UnixTime.From(parts.Time.GetUtcNow());
+    private SizeCursor? _cursor = query.From;
+    private int _recordsLeft = PageRecords;
+
+    /// <summary>Reads the page.</summary>
+    public async Task<SizePage> ReadAsync(CancellationToken cancellationToken)
+    {
+        var slots = query.Slots.Select(static index => new Slot((ushort)index)).TakeWhile(HasWhole).ToList();
+        var finished = 0;
+        var declines = slots.Count == 0;
+        try
+        {
+            while (finished < slots.Count && _recordsLeft > 0)
+            {
+                if (await AdvanceAsync(slots[finished], cancellationToken))
+                {
+                    _cursor = null;
+                    finished++;
+                }
+            }
+        }
+        catch (StoreException)
+        {
+            declines = true;
+        }
+
+        // A slot that has moved away meanwhile may have been half dropped. The sender asks again.
+        return slots.TrueForAll(HasWhole)
+            ? new SizePage(_totals.ToReport(finished, SizeTotals.PrefixesMax), _cursor, declines)
+            : new SizePage(new SizeTotals().ToReport(slotsScanned: 0, rows: 0), query.From, DeclinesNext: false);
+    }
+
+    private static long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
+        (long)key.Length + record.Length + LargeRecord.MissingLengthOf(record);
+
+    private bool HasWhole(Slot slot) => parts.Cluster.Now.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false;
+
+    // Counts the next keys of a slot. Returns true at its end.
+    private async ValueTask<bool> AdvanceAsync(Slot slot, CancellationToken cancellationToken)
+    {
+        if (!await TryFinishCollectionAsync(cancellationToken))
+        {
+            return false;
+        }
+
+        if (parts.Store.Trees.IsReady(slot) && parts.Store.Trees.KeysOf(slot) == 0)
+        {
+            return true;
+        }
+
+        var place = new StorePlace(StoreArea.Data, slot);
+        var after = _cursor is null ? default(Key?) : Key.From(_cursor.After);
+        var found = new List<(byte[] Key, byte[] Record)>();
+        _recordsLeft -= ReadCost;
+        var last = await parts.Store.ShowAsync(place, after, place, ReadRecords, ReadBytes, Visit, cancellationToken);
+        foreach (var (key, record) in found)
+        {
+            _cursor = new SizeCursor(key, await CountAsync(key, record, cancellationToken));
+            if (!await TryFinishCollectionAsync(cancellationToken))
+            {
+                return false;
+            }
+        }
+
+        _cursor = last is { } reached ? new SizeCursor(reached.Key.Span.ToArray(), Collection: null) : null;
+        return last is null;
+
+        void Visit(in StorePlace _, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+        {
+            Spend(record);
+            if (!ElementKeys.Has(key) && Databases.NameOf(key).StartsWith(query.Prefix) && permit.Shows(key))
+            {
+                found.Add((key.ToArray(), record.ToArray()));
+            }
+        }
+    }
+
+    // Counts a key if it is live. For a collection with element records, returns the start of these instead.
+    private async ValueTask<CollectionCursor?> CountAsync(byte[] key, byte[] record, CancellationToken cancellationToken)
+    {
+        var place = StoreKey.Data(Key.From(key));
+        var container = await DecodeAsync(place, record, cancellationToken);
+        var head = CollectionHead.Of(container, _now);
+        if (!(head?.IsAlive(_now) ?? HasValue(place.Key, container)))
+        {
+            return null;
+        }
+
+        var type = (head?.Type ?? KeyType.String).Name();
+        if (head is { HasRecords: true })
+        {
+            return new CollectionCursor(type, head.RecordGenerations, From: [], SizeOf(key, record));
+        }
+
+        _totals.Add(key, type, SizeOf(key, record), query.Prefix.Length);
+        return null;
+    }
+
+    // A scan omits the values of a large record. Only those of a head or a counter are needed.
+    private async ValueTask<Container> DecodeAsync(StoreKey place, byte[] record, CancellationToken cancellationToken)
+    {
+        if (RecordFormat.TryDecode(place, record, out var container, out _))
+        {
+            return container;
+        }
+
+        if (!RecordFormat.TryDecodeWithoutValues(place, record, out container, out _))
+        {
+            throw new StoreException($"A record in slot {place.Slot} is damaged.");
+        }
+
+        return container.Has(ValueKind.Collection) || container.Has(ValueKind.Counter)
+            ? (await parts.Replica.ReadRecordAsync(place.Key, cancellationToken)).Container
+            : container;
+    }
+
+    private bool HasValue(Key key, Container container) =>
+        Presentation.Values(container, parts.Cluster.Now.Topology.PolicyFor(key), _now).Length > 0;
+
+    // Adds up the elements of the cursor's collection, if it has one. Returns false if the page is full before their end.
+    private async ValueTask<bool> TryFinishCollectionAsync(CancellationToken cancellationToken)
+    {
+        while (_cursor is (var key, { } collection))
+        {
+            if (_recordsLeft <= 0)
+            {
+                return false;
+            }
+
+            var names = await parts.Store.NamesAsync(ElementKeys.PrefixOf(Key.From(key)), collection.From, ReadRecords, cancellationToken)
+                ?? throw new StoreException("The index of key names is still being built.");
+            var bytes = collection.Bytes + await SizeOfElementsAsync(names, collection.Generations, cancellationToken);
+            if (names.Count == ReadRecords)
+            {
+                _cursor = new SizeCursor(key, collection with { From = KeyGroups.After(names[^1]), Bytes = bytes });
+            }
+            else
+            {
+                _totals.Add(key, collection.Type, bytes, query.Prefix.Length);
+                _cursor = new SizeCursor(key, Collection: null);
+            }
+        }
+
+        return true;
+    }
+
+    private async ValueTask<long> SizeOfElementsAsync(IReadOnlyList<Key> names, ulong[] generations, CancellationToken cancellationToken)
+    {
+        var bytes = 0L;
+        _recordsLeft -= 2 * ReadCost;
+        await parts.Store.ShowKeysAsync(names, Visit, cancellationToken);
+        return bytes;
+
+        void Visit(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+        {
+            Spend(record);
+            if (IsLiveElement(new StoreKey(place.Area, place.Slot, Key.From(key.ToArray())), record, generations))
+            {
+                bytes += SizeOf(key, record);
+            }
+        }
+    }
+
+    // The generation is part of the value. A large one is not read for it, and so counts until it is purged.
+    private static bool IsLiveElement(in StoreKey place, ReadOnlySpan<byte> record, ulong[] generations)
+    {
+        if (!RecordFormat.TryDecode(place, record.ToArray(), out var container, out _))
+        {
+            return RecordFormat.TryDecodeWithoutValues(place, record, out container, out _) && container.Has(ValueKind.Element);
+        }
+
+        foreach (var version in container.Siblings)
+        {
+            if (ElementRecords.GenerationOf(version) is { } generation && generations.Contains(generation))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private void Spend(ReadOnlySpan<byte> record) => _recordsLeft -= 1 + (record.Length / (ReadBytes / PageRecords));
+}

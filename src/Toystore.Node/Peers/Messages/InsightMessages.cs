@@ -1,0 +1,33 @@
+using Toystore.Core.Bytes;
+
+namespace Toystore.Node.Peers.Messages;
+
+internal abstract partial record PeerRequest
+{
+    /// <summary>Asks for slow commands, samples or key sizes, as JSON. Answered by <see cref="PeerReply.Insight"/>.</summary>
+    public sealed record Insight(ReadOnlyMemory<byte> Message) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.AskInsight;
+
+        internal override long PayloadBound => 4L + Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+
+        internal static PeerRequest Parse(ref ByteReader from) => new Insight(from.Bytes());
+    }
+}
+
+internal abstract partial record PeerReply
+{
+    /// <summary>A member's slow commands, samples or key sizes, as JSON.</summary>
+    public sealed record Insight(ReadOnlyMemory<byte> Message) : PeerReply
+    {
+        internal override FrameType Type => FrameType.TellInsight;
+
+        internal override long PayloadBound => 4L + Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+
+        internal static PeerReply Parse(ref ByteReader from) => new Insight(from.Bytes());
+    }
+}

@@ -1,0 +1,11 @@
+using Toystore.Node;
+using Toystore.Node.Insight;
+
+namespace Toystore.Server.Access;
+
+/// <summary>The store for one caller, whom the slow log names.</summary>
+internal sealed class CallerStore(IToystore store, ToystoreNode node, Caller caller) : ObservedStore(store, node.Activity, IHasClock.Of(node))
+{
+    /// <inheritdoc/>
+    protected override RequestClient Client => new(caller.Origin.Door, caller.Origin.Address, Name: "", caller.Name);
+}
