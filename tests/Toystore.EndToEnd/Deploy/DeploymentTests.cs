@@ -64,7 +64,6 @@ public abstract class DeploymentTests : RealProcessTests
             select $"{entry.Key}={entry.Text}";
         for (var pod = 0; pod < (int)set.At("spec/replicas"); pod++)
         {
-            var name = $"toystore-{pod}";
             var arguments = container.Items("args").Select(word => word.ToString()).ToList();
             foreach (var volume in set.Items("spec/template/spec/volumes"))
             {
@@ -86,10 +85,12 @@ public abstract class DeploymentTests : RealProcessTests
                 }
             }
 
-            var listening = objects.TryGetValue($"Service/{name}", out var service)
+            var listening = objects.TryGetValue($"Service/toystore-{pod}", out var service)
                 ? Listening(Hosts[0], service.Items("spec/ports").Select(port => port.Text("nodePort")))
                 : Listening(Hosts[pod], container.Items("ports").Select(port => port.Text("containerPort")));
-            var variables = container.Items("env").Select(variable => $"{variable["name"]}={variable["value"] ?? name}");
+
+            // The variable without a value is the pod's name, which is its host in cluster.json.
+            var variables = container.Items("env").Select(variable => $"{variable["name"]}={variable["value"] ?? Hosts[pod]}");
             Start(pod, arguments, [.. secrets, .. variables, .. listening]);
         }
     }
