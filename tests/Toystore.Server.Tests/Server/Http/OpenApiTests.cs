@@ -247,6 +247,7 @@ public sealed class OpenApiTests
             .. ElementReads("/v1/collections/{key}"),
             .. ((string[])["POST", "PUT", "DELETE"]).SelectMany(method => ElementWrites(method, "/v1/collections/{key}")),
             .. ElementWrites("POST", "/v1/commands"),
+            .. ElementWrites("POST", "/v1/transactions"),
             .. ((string[])["GET", "POST"]).SelectMany(method => Channels(method, "/v1/channels/{name}")),
             .. TooLarge(),
             .. Others(),
@@ -278,6 +279,7 @@ public sealed class OpenApiTests
     {
         var body =
             path == "/v1/commands" ? """{"command":"INCR","key":"k"}"""
+            : path == "/v1/transactions" ? """{"commands":[{"command":"INCR","key":"k"}]}"""
             : method == "DELETE" ? """{"names":["m"]}"""
             : """{"type":"set","elements":[{"name":"m"}]}""";
         (int Status, ElementWriteOutcome Outcome)[] ends =
