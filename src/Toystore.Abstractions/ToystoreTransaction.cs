@@ -149,7 +149,7 @@ public sealed class ToystoreTransaction
 
     /// <summary>
     /// Checks the conditions and applies the commands, atomically. Needs a majority of each key's owners. Calling it again sends the same
-    /// transaction again.
+    /// transaction again. A write of more than 10,000 records or 32 MiB is stored in parts, which a crash may interrupt.
     /// </summary>
     /// <exception cref="ToystoreException">Nothing was written because a command failed or the cluster is unavailable, or the outcome is
     /// unknown (<see cref="ToystoreException.MayBeDone"/>): then either everything is written or nothing.</exception>
