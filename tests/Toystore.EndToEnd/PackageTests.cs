@@ -12,12 +12,15 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         dotnet add package Toystore.Client
         dotnet add package Toystore.Caching
         dotnet add package Toystore.Locks
+        dotnet add package Toystore.RateLimiting
         ```csharp
         using System.Text.Json.Serialization;
         using Microsoft.Extensions.Caching.Distributed;
         using Toystore;
+        using Toystore.Core;
         using Toystore.Locks;
         using Toystore.Queues;
+        using Toystore.RateLimiting;
 
         var builder = Host.CreateApplicationBuilder(args);
         builder.AddToystoreClient("store");
@@ -37,6 +40,26 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
 
         Console.Write($"{cart.Item} {await store.IncrementAsync("n")} {await cache.GetStringAsync("tea")} ");
         Console.WriteLine($"{await store.ExistsAsync("c:tea")} {held.FencingToken}");
+
+        await store.TryAddAsync("links", new Dictionary<Key, Key> { ["a"] = Key.From(new byte[] { 255 }) }, Json.Default.Links);
+        await store.UpdateAsync("links", async old => await Task.FromResult(old!), Json.Default.Links);
+        await store.GetDictionary("hash", Json.Default.Cart).SetManyAsync([new("field", cart)]);
+        Console.WriteLine($"{await store.GetStringAsync("links")} {await store.ExpireAsync("hash", TimeSpan.FromHours(1))}");
+
+        var web = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0"]);
+        web.Logging.ClearProviders();
+        web.Services.AddSingleton(store).AddToystoreOutputCache();
+        web.Services.AddToystoreRateLimiter("page", RateLimit.FixedWindow(2, TimeSpan.FromHours(1)));
+        await using var site = web.Build();
+        site.UseRateLimiter().UseOutputCache();
+        site.MapGet("/", async () => $"{await store.IncrementAsync("renders", 1, TimeSpan.FromHours(1))}")
+            .CacheOutput(policy => policy.Tag("pages"))
+            .RequireRateLimiting("page");
+        await site.StartAsync();
+        using var browser = new HttpClient { BaseAddress = new Uri(site.Urls.Single()) };
+        Console.Write($"{await browser.GetStringAsync("/")} {await browser.GetStringAsync("/")} ");
+        Console.WriteLine((int)(await browser.GetAsync("/")).StatusCode);
+
         await store.GetWorkQueue("carts", Json.Default.Cart).EnqueueAsync(cart);
         await services.GetRequiredService<IHost>().StartAsync();
         await services.GetRequiredService<IHost>().WaitForShutdownAsync();
@@ -53,6 +76,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         }
 
         [JsonSerializable(typeof(Cart))]
+        [JsonSerializable(typeof(Dictionary<Key, Key>), TypeInfoPropertyName = "Links")]
         partial class Json : JsonSerializerContext;
         ```
         """;
@@ -97,6 +121,15 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         await AnswersAsync(shop, "/prices/tea");
         (await shop.PutAsync("/prices/tea/3", null, Cancel)).EnsureSuccessStatusCode();
         Assert.Equal("3", await shop.GetStringAsync("/prices/tea", Cancel));
+
+        using var reports = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
+        Keep(feed.Start("Toystore.RateLimiting", "--urls", $"{reports.BaseAddress}"));
+        await AnswersAsync(reports, "/");
+        foreach (var status in (int[])[200, 200, 429])
+        {
+            using var answer = await reports.GetAsync("/report", Cancel);
+            Assert.Equal(status, (int)answer.StatusCode);
+        }
     }
 
     [Fact]
@@ -201,7 +234,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 )
                 .EndAsync(Cancel);
 
-        Assert.Equal("milk milk eggs 1 3 True 1\npacked eggs\n", (await RunAsync(secret)).Expect(0).Output);
+        Assert.Equal("milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs\n", (await RunAsync(secret)).Expect(0).Output);
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);
     }
 
