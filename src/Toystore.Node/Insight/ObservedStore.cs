@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Runtime;
@@ -130,28 +129,23 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
         call.Subject switch
         {
             string operation => new RequestSummary(operation, call.Key.Length == 0 ? [] : [call.Key]),
-            KeyCommand(var name, var key, var arguments) => Summarize(name, [Databases.NameOf(key), .. arguments], Databases.Of(key.Span)),
-            CommandRequest { Database: >= 0 and < Databases.Count } request => Summarize(request),
+            KeyCommand command => Summarize(command.ToRequest()),
+            CommandRequest request => Summarize(request),
             _ => null,
         };
 
     private static RequestSummary? Summarize(CommandRequest request)
     {
-        var commands = request.Commands.Select(command => Summarize(command.Name, command.Arguments, request.Database));
-        return request.IsTransaction
-            ? new RequestSummary("exec", [.. commands.SelectMany(static each => each?.Keys ?? []).Distinct().Take(RequestSummary.KeysMax)])
-            : commands.FirstOrDefault();
-    }
-
-    private static RequestSummary? Summarize(string name, IReadOnlyList<ReadOnlyMemory<byte>> arguments, int database)
-    {
-        // The table has no row for EVALSHA, whose arguments are those of EVAL.
-        var known = name.ToLowerInvariant();
-        var row = known is "evalsha" or "evalsha_ro" ? "eval" : known;
-        var words = new WordList([Encoding.UTF8.GetBytes(row), .. arguments]) { Database = database };
-        return words.Command is { Users: CommandUsers.All or CommandUsers.Clients } command && command.Takes(words.Count)
-            ? RequestSummary.Of(known, command, words, command.KeysOf(words))
-            : null;
+        try
+        {
+            var parsed = ParsedRequest.Of(request);
+            var each = parsed.Commands.Select(words => RequestSummary.Of(parsed.Name, words.Command, words, words.Command!.KeysOf(words)));
+            return request.IsTransaction ? RequestSummary.OfTransaction(each.SelectMany(static command => command.Keys)) : each.First();
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
     }
 
     // Subject: the name of an operation on Key, a KeyCommand or a CommandRequest.

@@ -9,9 +9,7 @@ namespace Toystore.Node.Insight;
 /// <param name="Keys">The keys, at most <see cref="KeysMax"/>. They may lie in the request's memory.</param>
 internal readonly record struct RequestSummary(string Command, IReadOnlyList<Key> Keys)
 {
-    /// <summary>The number of keys of one request that are counted.</summary>
-    public const int KeysMax = 256;
-
+    private const int KeysMax = 256;
     private const int DigestLength = 40;
 
     /// <summary>The source or the digest of its script; empty for other commands.</summary>
@@ -38,6 +36,9 @@ internal readonly record struct RequestSummary(string Command, IReadOnlyList<Key
             IsBlocking = command?.Waits(request) ?? name is "wait" or "waitaof",
         };
     }
+
+    /// <summary>Summarizes a transaction.</summary>
+    public static RequestSummary OfTransaction(IEnumerable<Key> keys) => new("exec", [.. keys.Distinct().Take(KeysMax)]);
 
     /// <summary>Returns the SHA-1 of the script; null if there is none.</summary>
     public string? DigestOfScript()

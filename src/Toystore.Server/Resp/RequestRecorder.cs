@@ -53,6 +53,6 @@ internal sealed class RequestRecorder(ClientActivity activity, RespSession sessi
 
     private static RequestSummary Summarize(Command command, RespRequest request) =>
         request.Transaction is { } job
-            ? new RequestSummary(command.Name, [.. job.Keys.ToArray().Distinct().Take(RequestSummary.KeysMax)])
+            ? RequestSummary.OfTransaction(job.Keys.ToArray())
             : RequestSummary.Of(command.NameOf(request), command.Store, request, command.KeysOf(request));
 }

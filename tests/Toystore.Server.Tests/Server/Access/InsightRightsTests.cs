@@ -20,7 +20,7 @@ public sealed class InsightRightsTests
         await admin.AskAsync("HSET secret:1 field hunter2");
         await RunSlowScriptAsync(admin, "own:1");
         await RunSlowScriptAsync(admin, "secret:1");
-        await server.SendAsync("token", "PUT /v1/keys/own:secret?db=1", new StringContent("hunter2"));
+        await server.SendAsync("token", "PUT /v1/keys/own:secret?database=1", new StringContent("hunter2"));
         foreach (var report in new[] { "slow", "hot", "big" })
         {
             var all = (await server.SendAsync("token", $"GET /v1/cluster/{report}")).Text;
