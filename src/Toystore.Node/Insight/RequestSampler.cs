@@ -67,8 +67,8 @@ internal sealed class RequestSampler(TimeProvider time)
         var now = time.GetTimestamp();
         if (now - _current.Began >= _minute)
         {
-            _previous = now - _current.Began < 2 * _minute ? _current : null;
-            _current = new Window(_previous is null ? now : _previous.Began + _minute);
+            _previous = now - _current.Began < 2 * _minute ? _current : new Window(now - _minute);
+            _current = new Window(_previous.Began + _minute);
             _weight = 1;
         }
     }

@@ -40,6 +40,7 @@ public sealed class RequestSamplerTests
         Assert.Equal(16, Assert.Single(_sampler.Read().Keys).Requests);
         _time.Advance(TimeSpan.FromMinutes(5));
         Assert.Empty(_sampler.Read().Commands);
+        Assert.Equal(60, _sampler.Read().Seconds);
     }
 
     private void Send(int requests, Func<int, string> keyOf)
