@@ -116,6 +116,11 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
     {
         var cluster = parts.Cluster.Now;
         var request = new PeerRequest.Insight(JsonSerializer.SerializeToUtf8Bytes(question, InsightJson.Default.InsightQuestion));
+        if (IsOlder(member))
+        {
+            return new PeerReply.Failed("it runs an older release. Upgrade it");
+        }
+
         if (member != cluster.Self)
         {
             return await parts.Peers.CallAsync(member, cluster.Epoch, request, Deadline.After(timeout, parts.Time), cancellationToken);
@@ -131,15 +136,12 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
         }
     }
 
-    private MissingMember Missing(NodeId member, PeerReply reply)
-    {
-        var isOlder = member != parts.Cluster.Now.Self && parts.Peers.Health(member).Version is > 0 and < FrameFormat.VersionOfInsight;
-        var problem = reply switch
-        {
-            PeerReply.Failed when isOlder => $"{member} runs an older release, which has no such report. Upgrade it.",
-            PeerReply.Failed failed => $"{member} could not answer: {failed.Detail.TrimEnd('.')}.",
-            _ => $"{member} did not answer.",
-        };
-        return new MissingMember(member.ToString(), problem);
-    }
+    private bool IsOlder(NodeId member) =>
+        member != parts.Cluster.Now.Self && parts.Peers.Health(member).Version is > 0 and < FrameFormat.VersionOfInsight;
+
+    private static MissingMember Missing(NodeId member, PeerReply reply) =>
+        new(
+            member.ToString(),
+            reply is PeerReply.Failed failed ? $"{member} cannot answer: {failed.Detail.TrimEnd('.')}." : $"{member} did not answer."
+        );
 }
