@@ -6,6 +6,7 @@ using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
+using Toystore.Server.Resp;
 
 namespace Toystore.Server.Console;
 
@@ -55,6 +56,14 @@ internal sealed class Visitor(IServiceProvider services)
 
     /// <summary>True if the visitor has a right for a use of a key.</summary>
     public bool May(Right right, Key key, KeyUse use) => Caller.Permit?.May(right, key.Span, use) == true;
+
+    /// <summary>Runs a Redis command with the visitor's rights.</summary>
+    public Task<CommandOutput> RunAsync(TypedCommand command, int database, CancellationToken cancellationToken) =>
+        command.RunAsync(services.GetRequiredService<LocalRedis>(), Caller, database, cancellationToken);
+
+    /// <inheritdoc cref="KeyCountCache.CountAsync"/>
+    public Task<long?[]> CountKeysAsync(TimeSpan ageMax, CancellationToken cancellationToken) =>
+        services.GetRequiredService<KeyCountCache>().CountAsync(Caller.Permit, ageMax, cancellationToken);
 
     private sealed class Carried(Caller caller) : ClaimsIdentity
     {
