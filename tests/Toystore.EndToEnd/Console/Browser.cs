@@ -91,7 +91,7 @@ internal sealed class Browser : IAsyncDisposable
         }
 
         /// <summary>Waits until this text is to be seen.</summary>
-        public Task SeesAsync(string text) => SeesAsync(Page.GetByText(text));
+        public Task SeesAsync(string text) => SeesAsync(Page.GetByText(text).Filter(new() { Visible = true }));
 
         /// <summary>Waits until this text is not to be seen any more.</summary>
         public Task SeesNoMoreAsync(string text) =>

@@ -50,7 +50,7 @@ public sealed class DailyWorkTests : RealProcessTests
         await _visit.RunAsync("flushall");
         await _visit.PressAsync("Run it");
         await _visit.SeesAsync(Page.GetByText("OK", new() { Exact = true }));
-        Assert.Equal(":0", _redis.Ask("DBSIZE"));
+        Assert.Equal(":0\r\n", _redis.Ask("DBSIZE"));
 
         await _visit.RunAsync("SELECT 3", "OK");
         await _visit.RunAsync("AUTH hunter2", "needs a connection of its own");
@@ -82,7 +82,7 @@ public sealed class DailyWorkTests : RealProcessTests
         await editor.FillAsync(await editor.InputValueAsync() + "!");
         await editor.PressAsync("Enter");
         await HasFocusAsync(_visit.Button("Edit binary"));
-        Assert.Equal(":1", _redis.Ask("EVAL", "return redis.call('HGET', KEYS[1], 'binary') == ARGV[1]", "1", "stock", binary + "!"));
+        Assert.Equal(":1\r\n", _redis.Ask("EVAL", "return redis.call('HGET', KEYS[1], 'binary') == ARGV[1]", "1", "stock", binary + "!"));
 
         await _visit.PressAsync($"Remove {Markup}");
         await _visit.SeesAsync(Page.GetByRole(AriaRole.Dialog).GetByText(Markup));
@@ -107,7 +107,7 @@ public sealed class DailyWorkTests : RealProcessTests
         await _visit.PressAsync("Overwrite it");
         await HasFocusAsync(_visit.Button("Edit tea"));
         Assert.Contains("my sencha", _redis.Ask("HGET", "stock", "tea"), StringComparison.Ordinal);
-        Assert.Equal(":203", _redis.Ask("HLEN", "stock"));
+        Assert.Equal(":203\r\n", _redis.Ask("HLEN", "stock"));
     }
 
     private async Task CheckTotalsAsync()
