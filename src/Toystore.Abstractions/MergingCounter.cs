@@ -6,9 +6,9 @@ using Toystore.Core.Versions;
 namespace Toystore;
 
 /// <summary>
-/// A counter that was added to without a strict quorum (docs/protocols/collections.md#counters): the value that the last step or plain
-/// write left, and the shares that were added beside it. Concurrent versions show the latest value plus all shares that it lacks, so
-/// neither side's increments are lost, and a delete on one side does not bring the old count back with those of the other.
+/// A counter that was added to without a strict quorum (docs/protocols/collections.md#counters): the value that the last atomic operation
+/// or plain write left, and the shares that were added beside it. Concurrent versions show the latest value plus all shares that it lacks,
+/// so neither side's increments are lost, and a delete on one side does not bring the old count back with those of the other.
 /// </summary>
 /// <param name="At">The reading of the write that left the value; 0 if none is known.</param>
 /// <param name="Base">The value; null for none.</param>
@@ -151,13 +151,13 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
 /// <param name="Total">Their sum.</param>
 internal readonly record struct CounterShare(ulong Id, UnixTime EndsAt, ulong Count, decimal Total)
 {
-    /// <summary>The number of increments that a step has taken into the counter's value.</summary>
+    /// <summary>The number of increments that an atomic operation has taken into the counter's value.</summary>
     public ulong TakenCount { get; init; }
 
     /// <summary>The sum of those.</summary>
     public decimal Taken { get; init; }
 
-    /// <summary>The reading of that step.</summary>
+    /// <summary>The clock reading of that operation.</summary>
     public HybridTime TakenAt { get; init; }
 
     /// <summary>Returns the share with all of it taken: at this reading, unless it was before.</summary>

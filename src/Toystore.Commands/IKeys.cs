@@ -26,7 +26,7 @@ internal interface IKeys
     /// <summary>Writes a string in the place of whatever the key holds. Returns null if that was done.</summary>
     ValueTask<Reply?> SetAsync(Key key, Value? value);
 
-    /// <summary>Updates a string in one step. Returns neither a result nor a problem if the condition does not hold.</summary>
+    /// <summary>Updates a string atomically. Returns neither a result nor a problem if the condition does not hold.</summary>
     ValueTask<(UpdateResult? Result, Reply? Problem)> UpdateAsync(Key key, Update update, Precondition? condition = null);
 
     /// <summary>Says what a key of any type holds.</summary>

@@ -11,8 +11,9 @@ internal sealed partial class Keyspace : IKeys
     private const int PackedIntegersMax = 512;
 
     /// <summary>
-    /// True if a command has turned out to be a step (<see cref="StoreCommand.IsAtomic"/>): a new expiry writes a string again as it was
-    /// found, which would undo what the other side of a partition has made of it. So is an entry for a stream with consumer groups.
+    /// True if a command has turned out to need an atomic operation (<see cref="StoreCommand.IsAtomic"/>). Changing a string's expiry does,
+    /// because it rewrites the value, which would undo writes on the other side of a partition. So does adding to a stream with consumer
+    /// groups.
     /// </summary>
     public bool HasTurnedAtomic { get; set; }
 

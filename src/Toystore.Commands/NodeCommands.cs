@@ -38,7 +38,7 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.evict key</c>: <c>DEL</c> of a key in a cache, announced as <c>evicted</c>. Needs a majority.</summary>
     public const string Evict = "toy.evict";
 
-    /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as a step.</summary>
+    /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as an atomic operation.</summary>
     public const string Take = "toy.take";
 
     /// <summary>The command with which backups use a leader's snapshots. The leader answers it, without a keyspace.</summary>

@@ -18,7 +18,7 @@ internal readonly record struct ScoreRules(
     bool Increments
 )
 {
-    /// <summary>True if what is written depends on what is found, which makes the write a step.</summary>
+    /// <summary>True if the new score depends on the old one, which makes the write an atomic operation.</summary>
     public bool DependsOnOldScore => OnlyAdds || OnlyUpdates || OnlyRaises || OnlyLowers || Increments;
 
     /// <summary>Reads the options that follow the key of a request, and returns them with the index of the first other word.</summary>

@@ -1,6 +1,6 @@
 namespace Toystore.Commands;
 
-/// <summary>A Redis command about keys. It runs at the first owner of their slot, on a <see cref="Keyspace"/>, and never waits.</summary>
+/// <summary>A Redis command about keys. It runs at the leader of their slot, on a <see cref="Keyspace"/>, and never waits.</summary>
 /// <param name="Name">The name, in lower case.</param>
 /// <param name="Arity">The number of words in a request, including the name; a negative number stands for that many or more.</param>
 /// <param name="Run">The action. It may throw <see cref="CommandException"/>, and may be run again from its beginning.</param>
@@ -16,8 +16,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public bool ReadsAnyKey { get; init; }
 
     /// <summary>
-    /// The function that says whether a request is a step: what it writes depends on what it finds, as with a pop. A step needs strict
-    /// quorums, and is refused on the smaller side of a partition. Other writes are done there, and merged afterwards.
+    /// The function that says whether a request is an atomic operation: what it writes depends on what it finds, as with a pop. Such an
+    /// operation needs strict quorums, and is refused on the smaller side of a partition. Other writes are done there, and merged
+    /// afterwards.
     /// </summary>
     public Func<Words, bool> IsAtomic { get; init; } = static _ => false;
 
@@ -83,7 +84,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<ICommandRunner, Words, ValueTask<Words>>? BeforeWaitingAsync { get; init; }
 
-    /// <summary>The action with which any node runs a request that is alone, without the first owner; null if there is none.</summary>
+    /// <summary>The action that runs a single request on any node, without the leader; null if there is none.</summary>
     public Func<IKeys, Words, ValueTask<Reply>>? RunAnywhereAsync { get; init; }
 
     /// <summary>The lowest level of a cluster whose members all know the command; 0 for any.</summary>
@@ -127,7 +128,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>Returns a command that writes its first argument's key on any side of a partition.</summary>
     public static StoreCommand Merges(string name, int arity, Func<Keyspace, Words, Reply> run) => new(name, arity, run) { IsWrite = true };
 
-    /// <summary>Returns a command that is a step (<see cref="IsAtomic"/>) on its first argument's key.</summary>
+    /// <summary>Returns a command that is an atomic operation (<see cref="IsAtomic"/>) on its first argument's key.</summary>
     public static StoreCommand Atomic(string name, int arity, Func<Keyspace, Words, Reply> run) =>
         Merges(name, arity, run) with
         {
@@ -146,7 +147,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
             TreatsKeysApart = true,
         };
 
-    /// <summary>Returns a command that is a step, with an action for any <see cref="IKeys"/>.</summary>
+    /// <summary>Returns a command that is an atomic operation, with an action for any <see cref="IKeys"/>.</summary>
     public static StoreCommand WritesAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         ReadsAnywhere(name, arity, run) with
         {
@@ -223,7 +224,7 @@ internal enum CommandUsers
     Nodes,
 }
 
-/// <summary>Runs commands, each at the first owner of its keys.</summary>
+/// <summary>Runs commands, each at the leader of its keys.</summary>
 internal interface ICommandRunner
 {
     /// <summary>Runs one command of <see cref="StoreCommands"/>, without waiting for elements. A failure is an error reply.</summary>

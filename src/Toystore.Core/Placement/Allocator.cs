@@ -21,7 +21,7 @@ namespace Toystore.Core.Placement;
 /// lost member's slots are found on all others rather than on its two neighbours;</item>
 /// <item>with a record, it keeps every owner that is still a member, fills vacant places with the members furthest below their share, and
 /// then moves single copies from members above their share to members below it (<see cref="Balancer"/>), to within 1 %;</item>
-/// <item>at last, it shares out the duty of being first owner, again by moving as little as possible (<see cref="DutyBalancer"/>).</item>
+/// <item>finally, it balances the duty of leading slots, again by moving as little as possible (<see cref="DutyBalancer"/>).</item>
 /// </list>
 /// <para>
 /// An example with 4 slots, N = 2, and members a, b, c of weight 1. The shares are 3, 3, 2: the line a a a b | b b c c wraps to the slots

@@ -1,8 +1,8 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>
-/// Moves the duty of being first owner of a slot. Any other owner of the slot may move to the front; the rest keep their order. The owners
-/// (slot after slot, as many as there are copies) are reordered in place.
+/// Balances the duty of leading slots, which normally falls to the owner listed first. Any other owner of the slot may move to the front;
+/// the rest keep their order. The owners (slot after slot, as many as there are copies) are reordered in place.
 /// </summary>
 internal sealed class DutyBalancer(ushort[] owners, int copies, int[] loads, int[] targets) : Balancer(loads, targets, limits: targets)
 {

@@ -61,8 +61,8 @@ internal static class FairShares
     }
 
     /// <summary>
-    /// Returns the number of slots of which each member should be the first owner, in proportion to its copies. <paramref name="current"/>:
-    /// the present numbers.
+    /// Returns the number of slots that each member should lead, in proportion to its copies. <paramref name="current"/>: the present
+    /// numbers.
     /// </summary>
     public static int[] OfDuty(int[] shares, int copies, int[] current) =>
         Round([.. shares.Select(share => ((long)share << PointBits) / copies)], Slot.Count, current);

@@ -21,7 +21,7 @@ public readonly struct PreferenceList : IEnumerable<NodeId>
     /// <summary>The members after the owners, in order: those that own the slot in no stage.</summary>
     public StandIns StandIns => new(_ring, _slot);
 
-    /// <summary>Enumerates the members from the first owner to the last stand-in.</summary>
+    /// <summary>Enumerates the owners, then the stand-ins.</summary>
     public Enumerator GetEnumerator() => new(_ring, _slot);
 
     IEnumerator<NodeId> IEnumerable<NodeId>.GetEnumerator() => GetEnumerator();

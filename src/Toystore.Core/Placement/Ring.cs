@@ -156,8 +156,8 @@ public sealed class Ring
     }
 
     /// <summary>
-    /// Returns the owners of a slot that answer reads, the first owner first. Of a slot that moves, these are the old ones in stage 1 and
-    /// the new ones in stage 2. A removed member may be among them. Enough for reading; a write to a slot that moves needs
+    /// Returns the owners of a slot that answer reads, in preference order. Of a slot that moves, these are the old ones in stage 1 and the
+    /// new ones in stage 2. A removed member may be among them. Enough for reading; a write to a slot that moves needs
     /// <see cref="Placement"/>. A few nanoseconds, no allocation.
     /// </summary>
     public ReadOnlySpan<NodeId> Owners(Slot slot) =>

@@ -138,7 +138,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
 
     private static Key OwnerOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
 
-    // Collections are read through their first owners, so the bytes of their records need not travel.
+    // Collections are read through their leaders, so the bytes of their records need not travel.
     private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
         request.Detail == SlotDetail.Values
         && !container.Has(ValueKind.Element)

@@ -3,7 +3,7 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Node.Copies;
 
-/// <summary>Takes a change of one of this node's copies. The bytes of its key are valid only during the call.</summary>
+/// <summary>Handles a change to one of this node's copies. The bytes of its key are valid only during the call.</summary>
 internal delegate void AppliedHandler(in AppliedChange change);
 
 /// <summary>A change of one of this node's copies (<see cref="Replica.Applied"/>).</summary>

@@ -7,9 +7,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The rules by which a copy takes a change, whether it is this node's own or a hint that the node keeps for an owner. The caller holds the
-/// copy's turn, so that every dot of this node builds on all its earlier ones for the key, and has entered the section of
-/// <see cref="Marks.Enter"/>.
+/// The rules for changing a copy, whether it is this node's own or a hint. The caller holds the copy's turn (its per-key lock), so that
+/// each new dot of this node builds on all its earlier ones for the key, and has called <see cref="Marks.Enter"/>.
 /// </summary>
 internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logger)
 {
@@ -47,8 +46,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     }
 
     /// <summary>
-    /// Puts a client's write on top of a copy, with a dot of this node. A write that the copy contains already (by its request id) is the
-    /// same write. Refuses a write that would leave too many siblings, or whose client has given up.
+    /// Puts a client's write on top of a copy, with a dot of this node. A retry whose request id is already in the copy is not applied
+    /// twice. Refuses a write that would leave too many siblings, or whose client has given up.
     /// </summary>
     public LocalWrite Apply(StoreKey place, Container held, in ClientWrite write)
     {
@@ -90,8 +89,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     }
 
     /// <summary>
-    /// Returns the container that a write becomes if it is chosen: its version, its packed elements, and what they replace. Refuses the
-    /// write if this node's copy has a value that it was not computed from.
+    /// Returns the container to propose for a write: its version, its packed elements, and the versions that they replace. Refuses the
+    /// write if this node's copy has a value that the writer did not read.
     /// </summary>
     public LocalWrite Draft(Container held, in ClientWrite write)
     {
@@ -162,12 +161,13 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
     private bool IsCurrent(in StoreKey place, ulong since) => Cluster?.IsSince(place.Slot, since) != false;
 
-    // A member that has emptied its disk on its way out keeps nothing for others any more.
+    // A leaving member that has emptied its disk accepts no more hints.
     private bool MayKeep(in StoreKey place) => place.Area == StoreArea.Data || Cluster is null or { Now.StandsIn: true };
 
     private LocalWrite PutOn(Container current, in ClientWrite write)
     {
-        // A last write that is there already gets a new dot if another one outdoes it, which may have been acknowledged before.
+        // A retry keeps its dot. Under last-write-wins it needs a new one if another write has a higher dot, since that write may have been
+        // acknowledged before the retry began.
         if (
             write.RequestId is { } request
             && Presentation.WrittenBy(request, current) is { } same
@@ -197,7 +197,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             : write.Seen.With(write.Replaces);
         if (write.Last != default && !seen.Covers(write.Last))
         {
-            // The new write replaces that dot, however far ahead the clock is that it comes from.
+            // The new write replaces that dot, even if it comes from a clock that is far ahead.
             seen = seen.With(write.Last);
             RequireIn(current, write.Last);
         }
@@ -271,8 +271,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         return false;
     }
 
-    // A context cannot say "this dot and none before it of the same actor". Values beside the first try that its client has not seen would
-    // be erased.
+    // True if replacing the first try would erase values that the client has not seen. A context that covers a dot also covers all earlier
+    // dots of the same actor.
     private static bool CoversOthers(Container current, ClientWrite write)
     {
         foreach (var sibling in current.Siblings)

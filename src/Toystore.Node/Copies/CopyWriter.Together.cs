@@ -6,12 +6,12 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Copies;
 
-/// <content>Changes of several copies of one slot, of which the disk gets all or none.</content>
+/// <content>Atomic changes to several copies in one slot.</content>
 internal abstract partial class CopyWriter<THeld, TTrace>
 {
     /// <summary>
-    /// Changes copies, each at most once, in one batch. <paramref name="isKnown"/>: says, once a copy can be read, whether its
-    /// writer has the change in memory already; null if it has none.
+    /// Changes copies, each at most once, in one batch. <paramref name="isKnown"/>: called once a copy is readable, to ask whether the
+    /// writer's cache already has the change; null if the writer has no cache.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     protected async ValueTask<LocalWrites> ChangeTogetherAsync<TChange>(
@@ -57,7 +57,9 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return storing is { } begun ? new Begun(this, parts, results, begun, isKnown) : new LocalWrites(results);
     }
 
-    /// <summary>Returns the follow-up work of a write whose writer may have it in memory (see <see cref="ChangeTogetherAsync"/>).</summary>
+    /// <summary>
+    /// Adjusts the follow-up work of a write that the writer may already have cached (see <see cref="ChangeTogetherAsync"/>).
+    /// </summary>
     protected virtual TTrace Knowing(in TTrace trace, Predicate<Key>? isKnown) => trace;
 
     private async ValueTask<Part[]> EnterAllAsync(StoreKey[] places)
@@ -77,8 +79,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return parts;
     }
 
-    // All who wait for a turn while holding others take them in the order of the keys, so that none wait in a circle. Giving all back at
-    // each wait would not do: two writes of one key would hand its turn to each other for ever.
+    // Takes the turns in key order, to avoid deadlock. Releasing them all before each wait could livelock: two writes of one key would pass
+    // its turn back and forth.
     private async ValueTask<Part[]> EnterInOrderAsync(StoreKey[] places, Part[] parts)
     {
         var order = Enumerable.Range(0, places.Length).OrderBy(index => places[index].Key).ToArray();
@@ -99,7 +101,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return parts;
     }
 
-    // As Take does for one copy. `storing` is null if nothing was handed to the store.
+    // Like Take, for several copies. `storing` is null if nothing was handed to the store.
     private LocalWrite[] TakeAll<TChange>(
         StoreKey[] places,
         TChange[] changes,

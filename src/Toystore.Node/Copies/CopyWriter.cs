@@ -20,7 +20,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     private volatile bool _anyOsWrites;
     private volatile bool _hasBeenWritable;
 
-    /// <summary>The turns of the copies that are being changed.</summary>
+    /// <summary>The per-key locks of the copies that are being changed.</summary>
     protected KeyTurns<THeld> Turns { get; } = new();
 
     /// <summary>The store of the copies.</summary>
@@ -29,7 +29,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// <summary>The source of this node's dots.</summary>
     protected DotMint Mint => mint;
 
-    /// <summary>The rules by which copies take changes.</summary>
+    /// <summary>The rules for changing a copy.</summary>
     protected CopyRules Rules => rules;
 
     /// <summary>Changes a copy. If the store refuses the write at once, it leaves no trace, and nobody has seen its dot.</summary>
@@ -94,9 +94,9 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return Write(new StoreBatch { MakesRoom = makesRoom }.Add(change), durability);
     }
 
-    /// <summary>Follows a write to its end.</summary>
+    /// <summary>Waits for a write, then runs its follow-up work.</summary>
     /// <param name="turn">The turn in which the write began.</param>
-    /// <param name="number">The number that ending the turn returned.</param>
+    /// <param name="number">The write's number, which was returned when it left the turn.</param>
     /// <param name="storing">The write.</param>
     /// <param name="newest">The dot that the write got here; <c>default</c> if it has none.</param>
     /// <param name="trace">The follow-up work.</param>
@@ -126,14 +126,14 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         }
     }
 
-    /// <summary>Does what follows a write that has ended (see <see cref="FinishAsync"/>), and returns its outcome.</summary>
+    /// <summary>Runs the follow-up work of a completed write (see <see cref="FinishAsync"/>), and returns its outcome.</summary>
     protected StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
     {
         NoteOutcome(written);
         if (written != StoreWrite.Done && newest != default)
         {
-            // A dot that was sent but is not here must never be followed by another of the same actor. So the actor changes before anybody
-            // can write the key again.
+            // The dot was sent to other owners but is not stored here, and the actor's next dot would erase it there. So the actor changes
+            // before anybody can write the key again.
             mint.Abandon(newest.Actor, $"a write that was sent to other nodes could not be stored here ({written})");
         }
 
@@ -152,7 +152,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         }
     }
 
-    /// <summary>True if a copy that stays the same is on the disk already, as durably as requested.</summary>
+    /// <summary>True if the copy is unchanged and already on disk, as durably as requested.</summary>
     protected bool IsOnDisk(in THeld held, in THeld next, Durability durability) =>
         IsSame(held, next) && Vouches() && (durability == Durability.Os || !_anyOsWrites);
 
@@ -182,7 +182,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     protected abstract ValueTask<THeld> ReadToChangeAsync(StoreKey place);
 
     /// <summary>
-    /// Reads what this node has of a key in other places than this one; null if that is nothing. A new dot has to build on it
+    /// Reads this node's other copies of a key, such as its hints; null if there are none. A new dot has to build on it
     /// (docs/protocols/moves.md, rule 22).
     /// </summary>
     protected abstract ValueTask<Container?> ReadElsewhereAsync(StoreKey place);
@@ -190,10 +190,10 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// <summary>Returns the new content of a copy, after a change that has given it this container.</summary>
     protected abstract THeld Next(StoreKey place, in THeld held, in LocalWrite changed, bool completes, bool counts);
 
-    /// <summary>True if a record with the new content would be the one that is there.</summary>
+    /// <summary>True if the new content equals the stored content.</summary>
     protected abstract bool IsSame(in THeld held, in THeld next);
 
-    /// <summary>Returns the reason why the new content has no room, or null if it has.</summary>
+    /// <summary>Returns the reason why the new content exceeds a limit; null if it fits.</summary>
     protected virtual string? Excess(StoreKey place, in THeld held, in THeld next) => null;
 
     /// <summary>
@@ -215,7 +215,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return change.BytesOfOnlyValue is { } bytes && TryReadToReplace(place, bytes, out held) && change.Replaces(held.Container);
     }
 
-    // From the record that is known to the store that has the new one. Nothing is awaited: a mark rises only when nobody is in here.
+    // Applies a change to the current record, and hands the result to the store. It must not await: raising the mark waits for every thread
+    // to leave this method.
     private LocalWrite Take<TChange>(
         StoreKey place,
         in THeld held,
@@ -260,7 +261,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         }
     }
 
-    // Gives a copy its new content; null if the change was refused, or is there already.
+    // Computes a copy's new content. `content` is null if the change was refused, or is already on disk.
     private LocalWrite Apply<TChange>(
         StoreKey place,
         in THeld held,
@@ -274,7 +275,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     {
         content = null;
 
-        // The content from elsewhere is not in the stored record, and the tree of the slot follows that record.
+        // Merge `elsewhere` into the input only. `held` must remain the stored record, because the slot's tree is updated from it.
         var changed = change.ApplyTo(rules, place, elsewhere is null ? held.Container : held.Container.Merge(elsewhere));
         if (changed.Refusal != CopyRefusal.None)
         {
@@ -310,8 +311,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         }
     }
 
-    // A store that could only be opened for reading, since its disk was full or read-only, shows the content of its log, which may never
-    // have been synced.
+    // True if data read from the store can be trusted to be durable. A store that was opened on a full or read-only disk serves its log,
+    // which may never have been synced.
     private bool Vouches()
     {
         var writable = store.Writable;
@@ -319,11 +320,11 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return _hasBeenWritable && writable is (StoreWrite.Done or StoreWrite.Full);
     }
 
-    /// <summary>True if the store has written nothing.</summary>
+    /// <summary>True if the outcome guarantees that nothing was written.</summary>
     protected static bool IsRefusal(StoreWrite written) => written is StoreWrite.Full or StoreWrite.ReadOnly or StoreWrite.Overloaded;
 }
 
-/// <summary>The content of a copy, as far as it matters to every change.</summary>
+/// <summary>The parts of a copy that replicas and hints have in common.</summary>
 internal interface IHeldCopy
 {
     /// <summary>Everything that the copy has of the key.</summary>

@@ -23,7 +23,7 @@ internal sealed class DamagedKeys
     /// <summary>True if the slot has damaged keys.</summary>
     public bool AnyIn(Slot slot) => _slots.ContainsKey(slot);
 
-    /// <summary>Marks the record of a key as lost. Returns true if that loses something that was not lost before.</summary>
+    /// <summary>Marks the record of a key as lost. Returns true if the loss is new.</summary>
     public bool Lose(Key key)
     {
         if (Of(key) is not { } keys)
@@ -108,7 +108,7 @@ internal sealed class DamagedKeys
         /// <summary>The record cannot be read.</summary>
         Lost,
 
-        /// <summary>A record that says that something is missing has replaced the damaged one, or is about to.</summary>
+        /// <summary>A record marked as incomplete has replaced the damaged one, or is about to.</summary>
         Incomplete,
     }
 }

@@ -7,9 +7,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The disk's record of its own history, which reveals that the disk holds less than it did. Its <em>tide</em> is a number that only grows:
-/// at every start, and while there are writes. Other members remember the highest tide that they were told, so a disk with a lower one is
-/// an older copy. The record also tells whether there were unsynced writes, which are lost if power has failed since.
+/// The disk's record of its own history, used to detect rollbacks and lost writes. Its <em>tide</em> is a number that only grows: at every
+/// start, and while there are writes. Other members remember the highest tide that they were told, so a disk with a lower one is an older
+/// copy. The record also tells whether there were unsynced writes, which are lost if power has failed since.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/life</c>: u8 version 1, u64 tide, u8 flags (1: there are unsynced writes), 16 bytes that identify the boot of
@@ -52,7 +52,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     /// <summary>True if this process has written any key since the tide last rose.</summary>
     public bool HasWrittenSinceTide => _hasWrittenSinceTide;
 
-    /// <summary>Returns the number of a process: half of it is from the id of its disk, if that has one, and the rest is random.</summary>
+    /// <summary>Returns a process number: half of its bits come from the disk's id, if there is one, and the rest are random.</summary>
     public static ulong NumberOf(DiskId? disk, ulong drawn) => ((disk?.Value ?? drawn) & DiskBits) | (drawn & ~DiskBits);
 
     /// <summary>True if the processes with these numbers had the same disk, or copies of one.</summary>

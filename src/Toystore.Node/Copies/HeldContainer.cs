@@ -4,7 +4,9 @@ namespace Toystore.Node.Copies;
 
 /// <summary>The copy of a key that this node holds.</summary>
 /// <param name="Container">Everything that the node knows of the key.</param>
-/// <param name="Unknowing">True if the node may once have known, and acknowledged, more: a value that is missing here may exist.</param>
+/// <param name="Unknowing">
+/// True if the node may have lost writes that it acknowledged, so that a value which is missing here may still exist.
+/// </param>
 /// <param name="Trouble">The problem with the record on the disk.</param>
 internal readonly record struct HeldContainer(Container Container, bool Unknowing, RecordTrouble Trouble = RecordTrouble.None) : IHeldCopy
 {

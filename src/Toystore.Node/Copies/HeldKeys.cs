@@ -103,7 +103,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         }
     }
 
-    /// <summary>Ends a notice, once its write can be read or will not be stored. Returns true if it has stood until now.</summary>
+    /// <summary>Ends a notice, once its write can be read or will not be stored. Returns true if the notice was still in place.</summary>
     public bool EndNotice(in StoreKey place, ulong name)
     {
         var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
@@ -351,5 +351,5 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     }
 }
 
-/// <summary>The result of <see cref="HeldKeys.Watch"/>: the number of holds that have ended in a slot.</summary>
+/// <summary>The result of <see cref="HeldKeys.Watch"/>: the number of holds released in a slot so far.</summary>
 internal readonly record struct HoldWatch(int Releases);

@@ -35,14 +35,12 @@ internal sealed partial class HintStore(
     private SlotSet? _inherited; // replaced, never modified; null for none
     private volatile bool _isLoaded;
 
-    /// <summary>
-    /// Raised when an owner misses something that nobody keeps for it any more. Its slot then has to be repaired at once.
-    /// </summary>
+    /// <summary>Raised when an owner has missed a write for which no hint exists. Its slot then has to be repaired at once.</summary>
     public event Action<NodeId, Slot>? Missed;
 
     /// <summary>
-    /// The function that returns what this node still has of a key from when it owned the slot; empty as a rule. Writes in the place of
-    /// owners build on that as well (docs/protocols/moves.md, rule 22).
+    /// The function that reads this node's leftover copy of a key from when it owned the slot, which is usually empty. Writes that it
+    /// coordinates as a stand-in build on that copy too (docs/protocols/moves.md, rule 22).
     /// </summary>
     public Func<Key, ValueTask<Container>> Former { get; set; } = static _ => new ValueTask<Container>(Container.Empty);
 
@@ -108,8 +106,8 @@ internal sealed partial class HintStore(
             : new ValueTask<LocalWrite>(NotCounted);
 
     /// <summary>
-    /// Writes a key as its coordinator, because no owner of the key can be reached from here, or none could from where the write came. The
-    /// write gets a dot of this node and is kept for <paramref name="target"/>, the first owner, in whose place it counts.
+    /// Coordinates a write as a stand-in, because this node or the sender can reach no owner of the key. The write gets a dot of this node,
+    /// is kept as a hint for <paramref name="target"/>, and counts in place of that owner.
     /// </summary>
     public ValueTask<LocalWrite> ApplyWriteAsync(NodeId target, Key key, ClientWrite write, Durability durability, WritePermit permit) =>
         _isLoaded
@@ -159,7 +157,7 @@ internal sealed partial class HintStore(
     /// <summary>Returns the slots in which an owner's hints have to be counted again.</summary>
     public List<Slot> Doubted(NodeId target) => _counts.Doubted(target);
 
-    /// <summary>Counts writes that an owner misses and nobody keeps for it, and requests the repair of their slot.</summary>
+    /// <summary>Counts writes that an owner has missed and that got no hint, and requests a repair of their slot.</summary>
     public void Miss(NodeId target, Slot slot, long count)
     {
         counters.CountDroppedHints(count);
@@ -195,7 +193,7 @@ internal sealed partial class HintStore(
     /// <inheritdoc/>
     protected override async ValueTask<Container?> ReadElsewhereAsync(StoreKey place)
     {
-        // Copies that went to other owners under an older topology are visible once that is settled.
+        // Writes accepted under an older topology are only sure to be readable once the change has settled.
         if (Rules.Cluster?.Settling is { } settling)
         {
             await settling;
@@ -281,7 +279,8 @@ internal sealed partial class HintStore(
 
     private static long BytesOf(StoreKey place, int record) => place.Key.Length + record;
 
-    // Dots of this node that are no longer here must not be followed by others of the same actor. Null: the lost dots are unknown.
+    // Switches actors if a removed hint had dots of this node, since the next dot would cover them. `removed` is null if its content is
+    // unknown.
     private void ForgetDots(Container? removed)
     {
         ActorId actor;

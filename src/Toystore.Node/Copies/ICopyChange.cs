@@ -12,7 +12,7 @@ internal interface ICopyChange
     /// </summary>
     bool IsNew { get; }
 
-    /// <summary>True if a copy that may lack something lacks nothing after this change.</summary>
+    /// <summary>True if the change makes an incomplete copy whole.</summary>
     bool Completes { get; }
 
     /// <summary>True if a hint with this change counts towards W.</summary>
@@ -43,11 +43,12 @@ internal enum Coverage : byte
     Read,
 
     /// <summary>
-    /// Also all that this owner holds at the first try. Not at later ones: others may have read that try, and built on it.
+    /// The values that its writer has seen, and all that this owner holds at the first try. Retries cover no more, since others may have
+    /// read the first try and built on it.
     /// </summary>
     Held,
 
-    /// <summary>All that this owner holds at any try, since the last write wins.</summary>
+    /// <summary>All values that this owner holds, at every try: the last write wins.</summary>
     All,
 }
 
@@ -72,7 +73,7 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
     /// <summary>The number of the topology in which the slot last changed, as the coordinator knows it; 0 matches any.</summary>
     public ulong Since { get; init; }
 
-    /// <summary>The permit that the client's wait may withdraw; null if the write happens in any case.</summary>
+    /// <summary>The permit, which is withdrawn if the client stops waiting; null if the write cannot be withdrawn.</summary>
     public WritePermit? Permit { get; init; }
 
     /// <summary>The kind of the value, if there is one.</summary>
@@ -101,7 +102,7 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
 /// <param name="ExpiresAt">The expiry of the value; null for never.</param>
 internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresAt)
 {
-    /// <summary>The details of a write that came alone; null for a last write of a Redis client.</summary>
+    /// <summary>The details of a write over HTTP or .NET; null for a Redis client's write.</summary>
     public WriteDetails? Details { get; init; }
 
     /// <inheritdoc cref="ClientWrite.Last"/>
@@ -119,8 +120,8 @@ internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresA
 internal sealed record WriteDetails(string? ContentType, VersionVector Seen, Coverage Covers, bool IsDelete = false);
 
 /// <summary>
-/// Decides between a write and the client that waits for it whether the write still happens. A slow disk may answer just when the client is
-/// told that nothing was done, and a process that stood still may go on long after the deadline.
+/// Settles the race between a write that is about to begin and its timeout. A slow disk may answer just as the client is told that nothing
+/// was done, and a paused process may resume long after the deadline.
 /// </summary>
 /// <param name="time">The clock for the deadline; null if there is none.</param>
 /// <param name="deadline">The deadline after which the write does not begin.</param>
@@ -139,7 +140,7 @@ internal sealed class WritePermit(TimeProvider? time = null, Deadline deadline =
 }
 
 /// <summary>The origin of a container that has arrived.</summary>
-/// <param name="IsForeign">True if another member sent the container outside an exchange, or if this node keeps it for an owner.</param>
+/// <param name="IsForeign">True if another member sent the container outside anti-entropy, or if this node keeps it for an owner.</param>
 /// <param name="Newest">The dot of the new write in the container; none for a mere copy.</param>
 /// <param name="Stamp">This node's stamp as the sender knew it before it read the container; 0 if the sender did not know it.</param>
 internal readonly record struct Arrival(bool IsForeign, Dot Newest, ulong Stamp)
@@ -153,7 +154,7 @@ internal readonly record struct Arrival(bool IsForeign, Dot Newest, ulong Stamp)
     /// <summary>True if the container must be refused where there is a value that it has not seen.</summary>
     public bool IsNext { get; init; }
 
-    /// <summary>True if a copy that may lack something lacks nothing with the container.</summary>
+    /// <summary>True if the container makes an incomplete copy whole.</summary>
     public bool Completes { get; init; }
 }
 

@@ -5,10 +5,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// Serializes the changes of copies of keys, and predicts the content of each once the writes on their way to the
-/// disk have arrived. A turn lasts from reading a record to handing the result to the store, and no longer. The next change builds on that
-/// result without waiting for the disk, so a hot key is written as fast as any other. Taking a free turn neither waits nor allocates beyond
-/// a pooled entry.
+/// Per-key locks, called turns, that also remember the content each copy will have once its pending writes reach the disk. A turn lasts
+/// from reading a record to handing the result to the store, and no longer. The next change builds on that result without waiting for the
+/// disk, so a hot key is written as fast as any other. Taking a free turn neither waits nor allocates beyond a pooled entry.
 /// </summary>
 /// <typeparam name="THeld">The content of a copy.</typeparam>
 internal sealed class KeyTurns<THeld>
@@ -67,8 +66,8 @@ internal sealed class KeyTurns<THeld>
     }
 
     /// <summary>
-    /// Waits for the key's turn as <see cref="EnterAsync"/> does, but returns null if a bar is over it: for those who hold other turns,
-    /// which the bar waits for.
+    /// Waits for the key's turn like <see cref="EnterAsync"/>, but returns null if <see cref="BarAsync"/> has blocked the key. Callers that
+    /// hold other turns would otherwise deadlock, since the block waits for those.
     /// </summary>
     public Task<Turn>? EnterUnlessBarredAsync(StoreKey place)
     {
@@ -80,7 +79,7 @@ internal sealed class KeyTurns<THeld>
 
     /// <summary>
     /// Takes the key's turn if that needs no waiting. <paramref name="latest"/>: see <see cref="Latest"/>. End the turn with
-    /// <see cref="Leave"/>. If it is taken, <paramref name="turn"/> is set all the same, so that its holder can recognize it.
+    /// <see cref="Leave"/>. If the turn is already held, <paramref name="turn"/> is still set, so that its holder can recognize it.
     /// </summary>
     public bool TryEnter(in StoreKey place, [NotNullWhen(true)] out Turn? turn, out THeld? latest)
     {
@@ -119,7 +118,7 @@ internal sealed class KeyTurns<THeld>
         }
     }
 
-    /// <summary>Begins to watch which keys are written, removed under a bar, or found damaged.</summary>
+    /// <summary>Starts tracking the keys that are written, removed during <see cref="BarAsync"/>, or found damaged.</summary>
     public WriteWatch Watch()
     {
         var watch = new WriteWatch(End);
@@ -164,10 +163,7 @@ internal sealed class KeyTurns<THeld>
         bar?.Lifted.SetResult();
     }
 
-    /// <summary>
-    /// Returns the content that the key will have when the writes under way have arrived; null if there are none, and the store has the
-    /// content.
-    /// </summary>
+    /// <summary>Returns the key's content after its pending writes; null if there are none, and the store is up to date.</summary>
     public THeld? Latest(Turn turn)
     {
         lock (_lock)
@@ -224,8 +220,10 @@ internal sealed class KeyTurns<THeld>
     /// <param name="turn">The key's turn.</param>
     /// <param name="number">The number that <see cref="Leave"/> returned.</param>
     /// <param name="isDone">True if the write is on the disk.</param>
-    /// <param name="followsFailure">True if a write that has ended by now was built on a failed one, and so replaced something else than
-    /// its writer assumed. Reported at least once for each such write, after the store has decided on it; sometimes without need.</param>
+    /// <param name="followsFailure">
+    /// True if a completed write was built on a failed one, and so replaced a different record than its writer assumed. Reported at least
+    /// once for each such write, after the store has decided on it. False positives are possible.
+    /// </param>
     public bool WriteEnded(Turn turn, long number, bool isDone, out bool followsFailure)
     {
         lock (_lock)

@@ -24,7 +24,10 @@ internal sealed partial class KnownSlots
     /// <summary>The slots whose votes are missing. Below <see cref="ClusterLevel.OfBallots"/> there are no votes.</summary>
     public MissingVotes Missing => HasBallots ? _missing : MissingVotes.None;
 
-    /// <summary>The number of times that refills were restarted. An exchange does not refill a slot that is restarted meanwhile.</summary>
+    /// <summary>
+    /// The number of times that refills were restarted. An anti-entropy run does not count for a slot whose refill restarted during the
+    /// run.
+    /// </summary>
     public int Restarts => _restarts;
 
     /// <summary>Returns this node's latest vote in a slot.</summary>
@@ -125,7 +128,7 @@ internal sealed partial class KnownSlots
 
 /// <summary>The slots whose votes an owner lacks. The sets are never modified.</summary>
 /// <param name="All">The slots in which the owner's promises do not count: those that it has gained, or has lost something of.</param>
-/// <param name="Lost">Those of them in which it may have forgotten a promise, and therefore does not vote either.</param>
+/// <param name="Lost">The subset in which the owner may have forgotten a promise, and so does not vote either.</param>
 /// <param name="Unchecked">The lost slots in which a leader may still be storing records that the lost disk has confirmed. A refill can
 /// miss those records, so the owner answers no reads there.</param>
 /// <param name="Losses">The number of losses so far.</param>
@@ -134,19 +137,19 @@ internal sealed record MissingVotes(SlotSet All, SlotSet Lost, SlotSet Unchecked
     /// <summary>No slots.</summary>
     public static readonly MissingVotes None = new(new SlotSet(), new SlotSet(), new SlotSet(), 0);
 
-    /// <summary>Returns these without some slots.</summary>
+    /// <summary>Returns a copy without the given slots.</summary>
     public MissingVotes Without(SlotSet slots) => new(Except(All, slots), Except(Lost, slots), Except(Unchecked, slots), Losses);
 
-    /// <summary>Returns these with some slots no longer <see cref="Unchecked"/>.</summary>
+    /// <summary>Returns a copy with the given slots removed from <see cref="Unchecked"/>.</summary>
     public MissingVotes WithChecked(SlotSet slots) => this with { Unchecked = Except(Unchecked, slots) };
 
-    /// <summary>Returns those of these that are among some slots.</summary>
+    /// <summary>Returns a copy limited to the given slots.</summary>
     public MissingVotes Within(SlotSet slots) => Without(Except(All, slots));
 
-    /// <summary>Returns these with slots whose ownership has just begun.</summary>
+    /// <summary>Returns a copy that includes newly gained slots.</summary>
     public MissingVotes Gaining(SlotSet slots) => Without(slots) with { All = Union(All, slots) };
 
-    /// <summary>Returns these with slots of which something is lost.</summary>
+    /// <summary>Returns a copy that includes slots with lost data.</summary>
     public MissingVotes Losing(SlotSet slots) => new(Union(All, slots), Union(Lost, slots), Union(Unchecked, slots), Losses + 1);
 
     private static SlotSet Except(SlotSet all, SlotSet some)

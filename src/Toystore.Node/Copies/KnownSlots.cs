@@ -7,9 +7,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The slots that this node knows (docs/protocols/floors.md, rules 14 and 17). A node whose disk is new, was wiped or rolled back, or lost
-/// unsynced writes may once have acknowledged data that it no longer holds. For such a slot it accepts writes, but answers reads with "I do
-/// not know" until it has merged from enough other owners (<see cref="Refilling"/>).
+/// The slots that this node <em>knows</em>, meaning that it has lost none of their data (docs/protocols/floors.md, rules 14 and 17). A node
+/// whose disk is new, was wiped or rolled back, or lost unsynced writes may once have acknowledged data that it no longer holds. For such a
+/// slot it accepts writes, but answers reads with "I do not know" until it has merged from enough other owners (<see cref="Refilling"/>).
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/known</c>: u8 version 2, u64 number of the topology that the record refers to, 2 KiB in which bit i of byte j is
@@ -55,7 +55,7 @@ internal sealed partial class KnownSlots
     /// <summary>True if the disk had no record: no earlier process has used it.</summary>
     public bool IsNew { get; private set; }
 
-    /// <summary>The number of slots of which this node does not know all keys.</summary>
+    /// <summary>The number of slots in which this node may be missing data.</summary>
     public int LackingCount
     {
         get
@@ -67,7 +67,7 @@ internal sealed partial class KnownSlots
         }
     }
 
-    /// <summary>True if there is a slot of which this node does not know all keys.</summary>
+    /// <summary>True if this node may be missing data in any slot.</summary>
     public bool LacksAny
     {
         get
@@ -80,8 +80,8 @@ internal sealed partial class KnownSlots
     }
 
     /// <summary>
-    /// The progress of this node with slots that move: the gained slots that it knows; and, of the slots that it stays in and has to merge
-    /// first, those in which it has (docs/protocols/moves.md, rule 7).
+    /// This node's progress with moving slots: the gained slots that it has copied, and the retained slots whose required merge is done
+    /// (docs/protocols/moves.md, rule 7).
     /// </summary>
     public (SlotSet Gained, SlotSet Stayed) Standing
     {
@@ -160,7 +160,7 @@ internal sealed partial class KnownSlots
     public bool KnowsFrom(Slot first) =>
         Volatile.Read(ref _view) is not { } unknown || !unknown.Slots().Any(slot => slot.Index >= first.Index);
 
-    /// <summary>Returns those of the slots of which this node knows every key.</summary>
+    /// <summary>Returns the given slots in which this node is missing no data.</summary>
     public SlotSet KnownOf(SlotSet slots)
     {
         var known = slots.Copy();
@@ -172,7 +172,7 @@ internal sealed partial class KnownSlots
         return known;
     }
 
-    /// <summary>Returns those of the slots that an exchange with another owner would help to know again.</summary>
+    /// <summary>Returns the given slots that anti-entropy with another owner would help to refill.</summary>
     public SlotSet WantedFrom(NodeId other, SlotSet slots)
     {
         lock (_lock)
@@ -223,10 +223,12 @@ internal sealed partial class KnownSlots
         return await KnowAsync(all, []);
     }
 
-    /// <summary>Stores the known slots as they are, so that the next process does not take the disk for new.</summary>
+    /// <summary>Stores the current set, so that the next process does not mistake the disk for a new one.</summary>
     public ValueTask<bool> KeepAsync() => CommitAsync(new SlotSet());
 
-    /// <summary>Marks all slots as unknown, because something of each may be lost. Only what is merged from now on counts.</summary>
+    /// <summary>
+    /// Marks all slots as unknown, because any of them may have lost data. Only merges from now on count towards their refill.
+    /// </summary>
     public async ValueTask<bool> LoseAllAsync(string why)
     {
         if (!await LoseAsync(_shared, why))
@@ -238,7 +240,7 @@ internal sealed partial class KnownSlots
         return true;
     }
 
-    /// <summary>Marks slots as unknown, because something of them may be lost.</summary>
+    /// <summary>Marks slots as unknown, because they may have lost data.</summary>
     public ValueTask<bool> LoseAsync(SlotSet slots, string why)
     {
         var lost = _shared.Copy();
@@ -327,11 +329,11 @@ internal sealed partial class KnownSlots
     }
 
     /// <summary>
-    /// Notes that an exchange with another owner has settled these slots, and that both sides are synced. <paramref name="knowing"/>: the
-    /// slots that the other owner knew when the exchange began; <paramref name="stood"/>: the slots in which its floor has not changed
-    /// since; <paramref name="document"/>: the number of the topology under which the exchange began, since slots that changed after it do
-    /// not count; <paramref name="restarts"/>: <see cref="Restarts"/> when the exchange began. Returns the slots that are refilled by this,
-    /// and their damaged keys. Mark these keys as whole, then call <see cref="KnowAsync"/>.
+    /// Notes that an anti-entropy exchange with another owner has settled these slots, and that both sides are synced.
+    /// <paramref name="knowing"/>: the slots that the other owner knew when the exchange began; <paramref name="stood"/>: the slots in
+    /// which its floor has not changed since; <paramref name="document"/>: the number of the topology under which the exchange began, since
+    /// slots that changed after it do not count; <paramref name="restarts"/>: <see cref="Restarts"/> when the exchange began. Returns the
+    /// slots that are refilled by this, and their damaged keys. Mark these keys as whole, then call <see cref="KnowAsync"/>.
     /// </summary>
     public (SlotSet Slots, IReadOnlyList<Key> Damaged) Merged(
         NodeId from,
@@ -400,7 +402,7 @@ internal sealed partial class KnownSlots
         return false;
     }
 
-    // If this node is the only owner, nobody else has what it lacks.
+    // A sole owner has no other copy to refill from.
     private bool IsShared(Key key) => _ring.IsOwner(Slot.Of(key), _self) && _ring.Owners(Slot.Of(key)).Length > 1;
 
     private bool LoseSlotIf(bool isLost, Key key)

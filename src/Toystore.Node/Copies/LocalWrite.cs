@@ -4,7 +4,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>A change of one of this node's copies, on its way to the disk.</summary>
-/// <param name="Refusal">The reason for a refusal. Anything other than none: nothing was done.</param>
+/// <param name="Refusal">The reason for a refusal. A refused change has no effect.</param>
 /// <param name="Result">The content of the copy with this change. It can be sent to the other owners at once.</param>
 /// <param name="Newest">The dot that the change was given here; <c>default</c> if it has none.</param>
 /// <param name="Stored">The outcome on the disk. For a refused write, the reason of the store; Failed if the store was not asked. Await it
@@ -17,7 +17,7 @@ internal readonly record struct LocalWrite(CopyRefusal Refusal, Container Result
     /// <summary>The reason for a refusal in words, if the refusal alone does not say enough; null otherwise.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>Returns a change that is done, since the copy has everything that it brings.</summary>
+    /// <summary>Returns the result of a change that the copy already contains.</summary>
     public static LocalWrite Kept(Container result, Dot newest = default) =>
         new(CopyRefusal.None, result, newest, new ValueTask<StoreWrite>(StoreWrite.Done));
 
@@ -26,14 +26,14 @@ internal readonly record struct LocalWrite(CopyRefusal Refusal, Container Result
         new(why, Container.Empty, default, new ValueTask<StoreWrite>(reason)) { Detail = detail };
 }
 
-/// <summary>Changes of several copies, of which the disk gets all or none.</summary>
+/// <summary>An atomic change to several copies.</summary>
 /// <param name="each">The result of each change, or only the first refusal: then nothing was done.</param>
 internal class LocalWrites(LocalWrite[] each)
 {
     /// <summary>The result of each change, or only the first refusal. <see cref="FinishAsync"/> has the outcome on the disk.</summary>
     public LocalWrite[] Each => each;
 
-    /// <summary>Follows the write to its end, and returns its outcome. Has to be called once, unless the changes were refused.</summary>
+    /// <summary>Waits for the write, and returns its outcome. Has to be called once, unless the changes were refused.</summary>
     public virtual Task<StoreWrite> FinishAsync() => each[0].Stored.AsTask();
 }
 
@@ -58,19 +58,18 @@ internal enum CopyRefusal : byte
     /// <summary>The container has old data, or is to complete a record, and was read before this node's current stamp.</summary>
     Stale,
 
-    /// <summary>This process has not heard another member's mark yet, and accepts no new writes before.</summary>
+    /// <summary>This process accepts no new writes until it has heard another member's mark.</summary>
     NotHeard,
 
     /// <summary>
-    /// The next try must not replace an earlier one, which has taken effect and was replaced since, or whose replacement would erase values
-    /// of others.
+    /// A retry cannot replace the first try: either another write already has, or doing so would erase other clients' values.
     /// </summary>
     Superseded,
 
     /// <summary>The slot has changed since the topology under which the write was sent, or begun.</summary>
     Overtaken,
 
-    /// <summary>This node is leaving the cluster, and keeps nothing for others any more.</summary>
+    /// <summary>This node is leaving the cluster, and accepts no more hints.</summary>
     Leaving,
 
     /// <summary>The key would have too many concurrent values, or too many bytes in them.</summary>

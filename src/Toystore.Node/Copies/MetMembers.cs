@@ -6,12 +6,12 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// This node's memory of the other members' disks (<see cref="DiskWord"/>). It is told to each member's next process, which may have got an
-/// older copy of its disk, or an empty one.
+/// This node's memory of the other members' disks (<see cref="DiskWord"/>). A member that restarts is sent its entry, so that it can detect
+/// a disk that was rolled back or replaced.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/met</c>: u8 version 1, then for each member u64 id, u64 life, u64 tide, u8 1 if an earlier life had another
-/// disk, u64 the highest tide of earlier lives. If the record is lost, this node remembers nobody, and others have to.
+/// disk, u64 the highest tide of earlier lives. If the record is lost, detection relies on the other members.
 /// </remarks>
 internal sealed class MetMembers(IStore store, TimeProvider time)
 {

@@ -4,14 +4,14 @@ using Toystore.Core.Healing;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// Slots whose trees differ from another owner's although their records do not. A single case is a write that came at the wrong moment.
-/// Twice in a row with the same owner means that a tree is wrong, here or there, and the slot is scanned again.
+/// Slots whose trees differ from another owner's although their records do not. One mismatch may come from a concurrent write. Twice in a
+/// row with the same owner means that a tree is wrong, here or there, and the slot is scanned again.
 /// </summary>
 internal sealed class PhantomSlots(SlotTrees trees)
 {
     private readonly Dictionary<NodeId, SlotSet> _seen = []; // also the lock that guards it
 
-    /// <summary>Evaluates the result of an exchange with another owner.</summary>
+    /// <summary>Checks the result of an anti-entropy run with another owner.</summary>
     public void Look(NodeId other, ExchangeResult result)
     {
         var now = new SlotSet(result.Repairs.Where(repair => repair.IsPhantom).Select(repair => repair.Slot));

@@ -40,8 +40,8 @@ internal sealed partial class Replica
         private int _phase;
         private int _expected;
 
-        // The write that is joining: its turn, what is on its way to the disk there, the number of this group's last write of the key (-1
-        // for none), its copy, and its effect on the tree.
+        // The state of the write being added: its turn, the key's pending content, the index of this group's last write of the key (-1 for
+        // none), its copy, and its effect on the tree.
         private Turn? _turn;
         private HeldContainer? _latest;
         private int _earlier;
@@ -57,7 +57,7 @@ internal sealed partial class Replica
         /// <summary>The number of writes that have joined.</summary>
         public int Count => _members.Count;
 
-        /// <summary>Prepares for so many writes, which have begun under a topology, and reads the clock for their dots.</summary>
+        /// <summary>Reserves capacity for writes that began under the given topology, and reads the clock for their dots.</summary>
         public void Expect(int writes, ClusterSnapshot begun)
         {
             _members.EnsureCapacity(_expected = writes);
@@ -66,7 +66,7 @@ internal sealed partial class Replica
 
         /// <summary>
         /// Adds a write of a client, which gets a dot of this node. Returns false if it has to wait for anything, is refused, or is not
-        /// plain: it then left no trace, and has to take the way of a single change.
+        /// plain: nothing has changed then, and the caller must apply it on its own.
         /// </summary>
         public bool TryJoin(in StoreKey place, in PlainWrite write)
         {
@@ -97,7 +97,10 @@ internal sealed partial class Replica
             }
         }
 
-        /// <summary>Adds a new write that another owner has sent, as the bytes of its container. Returns false as for a client's.</summary>
+        /// <summary>
+        /// Adds a new write that another owner has sent, as the bytes of its container. Returns false if the caller must apply it on its
+        /// own.
+        /// </summary>
         [SkipLocalsInit]
         public bool TryJoin(in StoreKey place, ReadOnlySpan<byte> container)
         {
@@ -187,8 +190,8 @@ internal sealed partial class Replica
             write.Covers != Coverage.Seen ? Decode(_members[index]).Context : write.Seen.With(_members[index].Newest);
 
         /// <summary>
-        /// Returns a client's write as a single one would be returned. <paramref name="ending"/>: the task that <see cref="WriteAsync"/>
-        /// returned; null if that was over at once.
+        /// Returns the result of a client's write, in the form used for unbatched writes. <paramref name="ending"/>: the task that
+        /// <see cref="WriteAsync"/> returned; null if it completed synchronously.
         /// </summary>
         public LocalWrite Taken(int index, Task? ending)
         {
@@ -196,7 +199,7 @@ internal sealed partial class Replica
             return new LocalWrite(CopyRefusal.None, result, _members[index].Newest, StoredAsync(index, ending)) { Seen = result.Context };
         }
 
-        /// <summary>Forgets the writes, whose outcomes are known.</summary>
+        /// <summary>Resets the group, once all outcomes are known.</summary>
         public void Clear()
         {
             if (_reuses)
@@ -402,7 +405,7 @@ internal sealed partial class Replica
             End();
         }
 
-        // From the last to the first, since a write that was replaced here ends as its successor does.
+        // Goes backwards, because a write that was replaced within the group shares its successor's outcome.
         private void End()
         {
             var members = CollectionsMarshal.AsSpan(_members);

@@ -40,9 +40,8 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Reads the digest and the dot of the last write of what <see cref="ReadAsync"/> would return from the bytes of the record, without
-    /// creating a container. <paramref name="unknowing"/>: true if this node may once have known more. Returns false if that is not
-    /// possible; the caller then has to use <see cref="ReadAsync"/>.
+    /// Reads a record's digest and last dot straight from its bytes, without creating a container. <paramref name="unknowing"/>: true if
+    /// this node may have lost data of the key. Returns false if that is not possible; the caller then has to use <see cref="ReadAsync"/>.
     /// </summary>
     [SkipLocalsInit]
     public bool TryReadDigest(in StoreKey place, out ulong digest, out Dot last, out bool unknowing)
@@ -72,9 +71,9 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Copies a record to the caller's buffer. <paramref name="value"/>: the place in it of the value that a reader sees where the last
-    /// write wins; null if there is none. Returns false if the disk has to be read, if <paramref name="into"/> is too small, or if this
-    /// node may once have known more; the caller then has to use <see cref="ReadAsync"/>.
+    /// Copies a record to the caller's buffer. <paramref name="value"/>: the range of the winning value in that buffer; null if there is
+    /// none. Returns false if the disk has to be read, if <paramref name="into"/> is too small, or if this node may have lost data of the
+    /// key; the caller then has to use <see cref="ReadAsync"/>.
     /// </summary>
     public bool TryReadLastValue(in StoreKey place, UnixTime now, Span<byte> into, out Range? value, out ulong digest)
     {
@@ -169,9 +168,8 @@ internal sealed partial class Replica
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Nothing is copied for the old value, which is assumed to be about as large as the new one. That is not possible if the disk has to
-    /// be read, or if the record may be large and has no head: large records have one only from <see cref="ClusterLevel.OfLargeRecords"/>
-    /// on.
+    /// Avoids copying the old value, which is assumed to be about as large as the new one. That is not possible if the disk has to be read,
+    /// or if the record may be large and has no head: large records have one only from <see cref="ClusterLevel.OfLargeRecords"/> on.
     /// </remarks>
     [SkipLocalsInit]
     protected override bool TryReadToReplace(StoreKey place, int bytes, out HeldContainer held)
@@ -235,7 +233,7 @@ internal sealed partial class Replica
         return true;
     }
 
-    // True if a look at the record does not do: the read has to wait, or this node may once have known more of the slot.
+    // True if peeking at the record is not enough: the read has to wait, or this node may have lost data of the slot.
     private bool NeedsWholeRead(in StoreKey place) =>
         !floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null || Known?.Knows(place.Slot) == false;
 
@@ -321,8 +319,8 @@ internal sealed partial class Replica
 }
 
 /// <summary>
-/// A cache of record lengths: about a thousand of the keys read here last whose records have 1 MiB or more. The next read of such a key can
-/// then wait for its turn, and gets the time that it needs. Any other key counts as small.
+/// Caches the lengths of about a thousand recently read records of 1 MiB or more. The next read of such a key can then wait for its turn,
+/// and gets the time that it needs. Any other key counts as small.
 /// </summary>
 internal sealed class LargeRecords
 {

@@ -6,7 +6,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
 
-/// <summary>Keeps the copy whole and small.</summary>
+/// <summary>Completes repaired records, sweeps obsolete data, and drops slots.</summary>
 internal sealed partial class Replica
 {
     private const int SweptAtOnce = 128; // few, since clients' writes wait behind them
@@ -16,9 +16,8 @@ internal sealed partial class Replica
     /// if something may have been lost again since, or if that cannot be stored.
     /// </summary>
     /// <remarks>
-    /// A record that still cannot be read did not get the others' copies: trees are made of heads, so if only the body of a record is
-    /// damaged no exchange has found a difference. An empty record that says that something is missing then takes its place, and the next
-    /// exchange brings what the others have.
+    /// A record that is still unreadable did not receive the other copies. Trees hash only the heads of records, so anti-entropy does not
+    /// notice a damaged body. Such a record is replaced by an empty one marked as incomplete, which the next run fills.
     /// </remarks>
     public async ValueTask<bool> CompleteAsync(Key key)
     {
@@ -57,8 +56,9 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Notes that a scan has left a damaged record out of its slot's tree. A write that had read the record whole takes it out once more,
-    /// so the slot is scanned again after such a write, whether it is under way or has ended since the scan began.
+    /// Notes that a scan has left a damaged record out of its slot's tree. A write that read the record before the damage would subtract it
+    /// from the tree a second time, so the slot is scanned again after such a write, whether it is under way or has ended since the scan
+    /// began.
     /// </summary>
     public void NoteLeftOut(Key key)
     {
@@ -74,9 +74,9 @@ internal sealed partial class Replica
     public WriteWatch WatchWrites() => Turns.Watch();
 
     /// <summary>
-    /// Removes from the records of some keys what the floors of their slots have made superfluous (<see cref="Container.Swept"/>), and a
-    /// record itself if nothing is left. Records that need not be read again are written in batches. The writes are not synced: anything
-    /// that comes back after a power loss is swept again.
+    /// Removes the data that the floors have made obsolete from some records (<see cref="Container.Swept"/>), and deletes records that end
+    /// up empty. Records that need not be read again are written in batches. The writes are not synced: anything that comes back after a
+    /// power loss is swept again.
     /// </summary>
     /// <param name="sweeps">The keys.</param>
     /// <param name="watch">A watch that began before any <see cref="KeySweep.Seen"/> was read.</param>
@@ -128,7 +128,7 @@ internal sealed partial class Replica
         List<PendingSweep> taken = [first];
         first.Turn = await Turns.EnterAsync(first.Place);
 
-        // A full disk takes a batch only if all of it makes room.
+        // A full disk accepts a batch only if every change in it frees space.
         var (freeing, others) = (new StoreBatch { Expected = Math.Min(SweptAtOnce, left.Count + 1) }, new StoreBatch());
         ValueTask<StoreWrite> storingFreeing;
         ValueTask<StoreWrite> storingOthers;

@@ -76,15 +76,15 @@ internal sealed partial class Replica(
     /// <summary>The actor under which this node mints.</summary>
     public ActorId Actor => Mint.Actor;
 
-    /// <summary>An early reading above which members still take new writes: half a margin ago, or this node's mark.</summary>
+    /// <summary>
+    /// A past clock reading above which members still accept new writes: half a margin ago, or this node's mark if that is later.
+    /// </summary>
     public HybridTime EarlyReading =>
         Rules.Marks is { } marks
             ? new HybridTime(Math.Max(marks.Mark.Value, HybridTime.At(Mint.Now + (-marks.Margin / 2)).Value))
             : HybridTime.At(Mint.Now);
 
-    /// <summary>
-    /// Advances the clock past a mark that another member has told, however far ahead that is: the clocks of all members had passed it.
-    /// </summary>
+    /// <summary>Advances the clock past another member's mark, however far ahead it is: all members' clocks have passed it.</summary>
     public void Adopt(HybridTime mark) => Mint.Raise(mark);
 
     /// <summary>Returns this node's stamp for a slot (<see cref="Marks.StampOf"/>); 0 if copies need none.</summary>
@@ -99,7 +99,7 @@ internal sealed partial class Replica(
     /// <summary>
     /// Merges a container into this copy. <paramref name="completes"/>: true if the container was merged from so many owners that it lacks
     /// nothing acknowledged; it is then refused unless its arrival has the present stamp (<see cref="StampOf"/>).
-    /// <paramref name="arrival"/>: how the container came here; by default it is accepted in any other case.
+    /// <paramref name="arrival"/>: how the container came here; the default skips the checks of its origin.
     /// </summary>
     public ValueTask<LocalWrite> MergeAsync(
         Key key,
@@ -221,7 +221,7 @@ internal sealed partial class Replica(
             Purging?.Invoke(place.Key, after.Context.Floor > floors[place.Slot] ? after.Context.Floor : floors[place.Slot]);
         }
 
-        // An absent key is known as far as the slot's floor. A record that knows no more than that can be removed.
+        // An absent key already implies the slot's floor, so a record that holds nothing more can be deleted.
         var isNothing = next.Container.IsEmpty && !next.Unknowing && next.Container.Context.Floor <= floors[place.Slot];
         Life?.Wrote();
         if (next.Unknowing || held.Trouble == RecordTrouble.Garbled)
@@ -301,7 +301,7 @@ internal sealed partial class Replica(
     /// <summary>The follow-up work of a write, to be done once the write has ended.</summary>
     /// <param name="Slot">The slot of the key.</param>
     /// <param name="Hash">The hash of the key.</param>
-    /// <param name="ReplacesUnknown">True if nobody knows what the tree contains of the replaced record.</param>
+    /// <param name="ReplacesUnknown">True if the replaced record's contribution to the tree is unknown.</param>
     /// <param name="SweepableAt">The floor that makes a part of the record superfluous; null if none does.</param>
     /// <param name="Restores">True if the key was unknown here, and is known once the write has succeeded.</param>
     internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores)

@@ -8,8 +8,8 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// The floors of this node's slots (docs/protocols/floors.md). Up to the floor of a slot, every owner durably held each dot, or knew it to
-/// be superseded. Floors only rise, and are on the disk before they are visible: the next process must not take for new what was purged
-/// under a floor.
+/// be superseded. Floors only rise, and are on the disk before they are visible: the next process must not mistake a purged write for a new
+/// one.
 /// </summary>
 /// <remarks>
 /// The disk stores 8 bytes for each slot. A floor that the disk has lost is unknown, not 0: what was purged under it would be absent
@@ -88,8 +88,8 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     }
 
     /// <summary>
-    /// Begins without floors, as a new disk does, instead of <see cref="LoadAsync"/>: for a store that has lost any of its records, whose
-    /// floors would make those look deleted. Returns false if the disk still has them.
+    /// Starts without floors, like a new disk. Call it instead of <see cref="LoadAsync"/> if the store has lost records, which the floors
+    /// would make look deleted. Returns false if the floors could not be removed from the disk.
     /// </summary>
     public async Task<bool> DiscardAsync()
     {

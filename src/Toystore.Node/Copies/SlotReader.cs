@@ -7,7 +7,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
 
-/// <summary>Reads and merges records of this node's copy for exchanges with other owners.</summary>
+/// <summary>Reads and merges this node's records for anti-entropy.</summary>
 internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster cluster)
 {
     private const int MergesAtOnce = 64;

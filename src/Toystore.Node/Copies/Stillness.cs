@@ -7,7 +7,7 @@ namespace Toystore.Node.Copies;
 /// <summary>
 /// Detects that nothing has changed in the slots that this node shares with another owner. If nothing has, and the floors have passed
 /// everything in these slots, then both owners have all of it and nothing waits to be purged: another comparison would find the same. If
-/// something has changed at the other owner, that one starts the next exchange.
+/// something has changed at the other owner, that one starts the next anti-entropy run.
 /// </summary>
 internal sealed class Stillness(IStore store, SlotFloors floors, UntidySlots untidy, KnownSlots known, DotMint mint)
 {

@@ -56,7 +56,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     /// <summary>Starts the scans.</summary>
     public void Start() => _loop = WorkAsync();
 
-    /// <summary>Notes that a record of a slot was given back, so that the slot may be readable again.</summary>
+    /// <summary>Notes that a record of a slot was repaired, so that the slot may be readable again.</summary>
     public void TryAgain(Slot slot) => _mended.Enqueue(slot);
 
     /// <summary>Stops the scans.</summary>
@@ -216,7 +216,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         }
     }
 
-    // A disk that fails for a moment fails every lot. So once as many slots as a lot has were read one by one, lots are tried again.
+    // A brief disk failure fails every lot. So go back to whole lots after a lot's worth of slots have been read one by one.
     private void NoteSound(List<Slot> lot)
     {
         if (lot is [var only] && _alone.Remove(only) && ++_soundAlone == SlotsAtOnceMin)
@@ -274,7 +274,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
 
     private void Count(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes, TreeScan scan)
     {
-        // A damaged record counts as absent: the other owners have it, and an exchange finds that this node lacks it. A damaged body does
+        // A damaged record counts as absent: the other owners have it, and anti-entropy finds that this node lacks it. A damaged body does
         // not show here (Replica.CompleteAsync).
         var hash = StoreOrder.HashOf(key);
         if (!RecordFormat.TryGlance(place, key, hash, bytes, out var glance, out var flags))

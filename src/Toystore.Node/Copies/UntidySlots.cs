@@ -8,9 +8,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The places of records of which a part becomes superfluous once the floor has risen: tombstones, values with an expiry, writes that lost,
-/// context entries that name no version. A sweep reads these places only. Each part of a slot (a 64th, a range of the
-/// store) has the lowest floor that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most.
+/// Tracks where records have data that a higher floor will make obsolete: tombstones, values with an expiry, writes that lost, context
+/// entries that name no version. A sweep reads these places only. Each part of a slot (a 64th, a range of the store) has the lowest floor
+/// that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most.
 /// </summary>
 /// <remarks>
 /// A floor is a clock reading that the clocks of all members have passed, so it also decides which values have expired: a value is swept
@@ -127,7 +127,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         }
     }
 
-    /// <summary>Returns those of the slots that have records to sweep, under whichever floor.</summary>
+    /// <summary>Returns the given slots that have records to sweep, under any floor.</summary>
     public SlotSet Among(SlotSet slots)
     {
         var some = slots.Copy();

@@ -16,7 +16,7 @@ namespace Toystore.Node.Copies;
 /// </summary>
 /// <remarks>
 /// A promise binds from the moment it is made, and is answered once it is on the disk. A vote is cast once it is on the disk, if its ballot
-/// still stands then. A record may so have votes that were never cast, or were dropped long ago. The next process takes them for open,
+/// still stands then. So a record may have votes that were never cast, or were dropped long ago. The next process treats them as open,
 /// which is no different from a proposal that arrives late.
 /// </remarks>
 internal sealed partial class VoteLog(
@@ -121,7 +121,7 @@ internal sealed partial class VoteLog(
         }
     }
 
-    /// <summary>Promises the ballots of the questions that have no answer yet, and gives them one.</summary>
+    /// <summary>Promises the ballots of all unanswered questions, and fills in their answers.</summary>
     public async ValueTask PromiseAsync(PeerRequest.Votes request, SlotAnswer?[] answers)
     {
         var promised = new List<int>();
@@ -157,7 +157,7 @@ internal sealed partial class VoteLog(
         promised.ForEach(index => _entries![request.Each[index].Slot.Index]!.HasStoredPromise = true);
     }
 
-    /// <summary>Votes for the proposals of some questions, and gives them their answers.</summary>
+    /// <summary>Votes for the proposals of the given questions, and fills in their answers.</summary>
     public async ValueTask VoteAsync(PeerRequest.Votes request, List<int> questions, bool usesReserve, SlotAnswer?[] answers)
     {
         var canWrite = request.Durability == Durability.Fsync || await life.NoteUnsyncedAsync();
@@ -222,7 +222,7 @@ internal sealed partial class VoteLog(
         return await OutcomeOfAsync(writing) == StoreWrite.Done;
     }
 
-    /// <summary>Takes the votes that other owners have shown, where they are later. Returns false if the disk did not store them.</summary>
+    /// <summary>Adopts other owners' votes where they are later than this node's. Returns false if the disk did not store them.</summary>
     public async ValueTask<bool> AdoptAsync(List<(Slot Slot, SlotVote Vote)> votes)
     {
         Record record;
@@ -300,7 +300,7 @@ internal sealed partial class VoteLog(
         Keep(entry, entry.Acceptor.Vote == before ? entry.Record : record);
     }
 
-    // Lets the entry hold the record that has its vote, for as long as that is open.
+    // Keeps a record from being deleted while the entry's vote in it is open.
     private static void Keep(Entry entry, Record? record)
     {
         entry.Record?.Users -= 1;

@@ -7,7 +7,7 @@ namespace Toystore.Node.Copies;
 /// Remembers which keys have been written since it began, so that a record which a scan has read meanwhile need not be read again under
 /// its key's turn. Keys share the bits of a filter: it may report a write that did not happen, but never misses one. Dispose it.
 /// </summary>
-/// <param name="end">Stops the notes.</param>
+/// <param name="end">Unregisters the watch.</param>
 internal sealed class WriteWatch(Action<WriteWatch> end) : IDisposable
 {
     private const int HashBits = 18; // 32 KiB, of which 10,000 writes set 4 %

@@ -12,8 +12,8 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Requests about many keys to other nodes; those to one node travel together. For one batch only, since late answers come after its end.
-/// One waiter at a time.
+/// A batch's requests to other nodes, grouped into messages by node. For one batch only, since late answers come after its end. One waiter
+/// at a time.
 /// </summary>
 internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluster, int expected = 0) : Gathering
 {
@@ -27,7 +27,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>The number of requests.</summary>
     public int Count => _calls.Count;
 
-    /// <summary>The number of messages, and of other things that are followed, that have not ended.</summary>
+    /// <summary>The number of pending messages and tracked tasks.</summary>
     public int Underway => Volatile.Read(ref _underway);
 
     /// <summary>True if all requests have been answered, or will not be.</summary>
@@ -36,12 +36,12 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
-    /// <summary>True if a node answers, and knows messages with many requests.</summary>
+    /// <summary>True if a node is up, and supports batched requests.</summary>
     public static bool CanReach(PeerHealth node) => node is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
 
     /// <summary>
-    /// Picks an owner that is likely to answer and is not among <paramref name="asked"/>, and adds it there. One that
-    /// <paramref name="calls"/> go to already is preferred, since it costs no further message. Returns false if there is none.
+    /// Picks an owner that is likely to answer and is not in <paramref name="asked"/>, and adds it to that set. Prefers one that
+    /// <paramref name="calls"/> already go to, which saves a message. Returns false if there is none.
     /// </summary>
     public static bool TryPick(CoordinationParts parts, BatchCalls? calls, ReadOnlySpan<NodeId> owners, ref OwnerSet asked, out NodeId node)
     {
@@ -61,7 +61,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         return true;
     }
 
-    /// <summary>True if the owner that a request has asked has a record with this digest, and knows all that it should.</summary>
+    /// <summary>True if the owner asked by a request has a record with this digest, and has lost no data of the key.</summary>
     public bool Confirms(int number, ulong digest) =>
         (this[number].Reply is PeerReply.HeldDigest { Unknowing: false } held && held.Digest == digest)
         || (this[number].Reply is PeerReply.LastWrite { Unknowing: false } last && last.Digest == digest);
@@ -91,7 +91,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         }
     }
 
-    /// <summary>Counts something else that has to end, as the answers have to arrive.</summary>
+    /// <summary>Adds a task to wait for along with the answers.</summary>
     public void Follow(Task other)
     {
         Interlocked.Increment(ref _underway);
@@ -99,8 +99,8 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     }
 
     /// <summary>
-    /// Completes when all answers are there, when those that are there are enough, or when the time is up. <paramref name="areEnough"/>:
-    /// looks at the answers; null to wait for all.
+    /// Completes when all answers have arrived, when enough have, or at the deadline. <paramref name="areEnough"/>: decides whether enough
+    /// have; null to wait for all.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask UntilAsync(Deadline due, Func<bool>? areEnough = null)
@@ -148,7 +148,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         return -1;
     }
 
-    // Returns the requests that travel with the first one, which are the next ones to the same node, and the epoch that they need.
+    // Returns the requests to the same node that share a message with the first one, and the epoch that they need.
     private PeerRequest[] Together(int first, out Epoch epoch)
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];

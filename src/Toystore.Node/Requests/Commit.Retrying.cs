@@ -7,8 +7,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <content>
-/// Sets that too few owners have stored. Their records go on one by one, as single writes do: with new dots, to stand-ins, or to the owners
-/// of a newer topology.
+/// Sets that too few owners have stored. Their records are retried one by one, like single writes: with new dots, to stand-ins, or to the
+/// owners of a newer topology.
 /// </content>
 internal sealed partial class Commit
 {

@@ -246,7 +246,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
             )
             : default;
 
-    // One set on its way.
+    // The state of one pending write set.
     private sealed class Entry(WriteSet set, ICommitListener listener, OwnersNeeded needed)
     {
         private ICommitListener? _listener = listener; // null once it has been told

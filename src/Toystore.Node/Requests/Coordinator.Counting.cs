@@ -10,14 +10,14 @@ namespace Toystore.Node.Requests;
 /// <summary>Reads and resets counters that merge (<see cref="ConflictPolicy.Counters"/>).</summary>
 internal sealed partial class Coordinator
 {
-    /// <summary>Returns what this node has of a key, as an owner or for the owners. A stand-in never knows all of a key.</summary>
+    /// <summary>Returns this node's copy of a key, or its hints if it is not an owner. Hints always count as incomplete.</summary>
     public async Task<HeldContainer> ReadOwnAsync(ClusterSnapshot cluster, Key key) =>
         cluster.Owns(Slot.Of(key))
             ? await parts.Replica.ReadAsync(key, CancellationToken.None)
             : new HeldContainer(await parts.HintStore.ReadAsync(key, CancellationToken.None), Unknowing: true);
 
     /// <summary>
-    /// Returns a write that replaces a record, in the form that keeps the record's shares for as long as they may come again.
+    /// Adapts a write that replaces a counter, so that the record remembers its shares for as long as copies of them may still arrive.
     /// </summary>
     public ClientWrite KeepingShares(ClientWrite write, Container current, DateTimeOffset now) =>
         MergingCounter.Replacing(current, write.Value, parts.Replica.Clock, UnixTime.From(now)) is { } counter
@@ -48,7 +48,7 @@ internal sealed partial class Coordinator
             return Refused(LocalWrite.Refused(CopyRefusal.TooLate), default);
         }
 
-        // A write that is sent again gets a new dot if another one outdoes it.
+        // A retry gets a new dot if another write has a higher one.
         var id = request.Options.RequestId;
         var above = id is not null && current.LastWrite is { } last && last.RequestId != id ? last.Dot.Time : default;
         var plain = new ClientWrite(request.Value, seen.Join(current.Context), Coverage.Seen, id, above);
@@ -61,8 +61,8 @@ internal sealed partial class Coordinator
     }
 
     /// <summary>
-    /// Returns what this node has of a counter, and what others show of it in a part of the time; no container if its own disk is too slow.
-    /// The reading is partial unless as many owners as needed have answered.
+    /// Merges this node's copy of a counter with those that others return within part of the timeout. There is no container if the local
+    /// disk is too slow. The reading is partial unless as many owners as needed have answered.
     /// </summary>
     public async ValueTask<QuorumReading> ReadCounterAsync(ClusterSnapshot cluster, Key key, int needed, bool sloppy, Deadline deadline)
     {

@@ -13,7 +13,8 @@ internal sealed partial class Coordinator
     // Each question takes half of the remaining time. An owner that has let this many calls time out counts as out of reach.
     private const int QuestionsMax = 3;
 
-    // True if a last write has to leave notices. Without a majority, a write that would not ask for the last dot does not begin to.
+    // True if a last-write-wins write must leave notices. It skips them only if it may fall back, has no majority, and would not ask for
+    // the last dot anyway.
     private bool LeavesNotices(in CoordinatedWrite request)
     {
         var asksAnyway = !request.Replaces && (request.Quorums.Copies > 1 || request.Cluster.Owns(request.Slot));

@@ -93,8 +93,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var (quorums, needed) = (cluster.Ring.QuorumsOf(slot), OwnersNeeded.Of(cluster, slot, options.W));
         var (sloppy, policy) = (IsSloppy(options), cluster.Topology.PolicyFor(key));
 
-        // A last write to a key with the policy Replace replaces everything, since readers that are shown all values would see the earlier
-        // ones beside it. With a context it replaces just what that shows: the retry of an unknown write must not replace anything newer.
+        // Under the Replace policy, a last-write-wins write replaces all values, or readers of siblings would still see the earlier ones.
+        // With a context it replaces only the versions in that context, so that retrying an unknown write cannot erase newer data.
         var isLastWrite =
             (options.Policy ?? policy) == ConflictPolicy.LastWriteWins && (policy != ConflictPolicy.Replace || options.Context is null);
         var replaces = isLastWrite
@@ -104,7 +104,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
         var order = isLastWrite && PlainOrder.AppliesTo(cluster, slot, key) ? options.Order : WriteOrder.None;
 
-        // A batch goes by the policy of the key to find out what a write replaces.
+        // A batch uses the key's policy to decide what a write replaces.
         if (
             (!replaces || policy == ConflictPolicy.Replace)
             && await Singles.TryAsync(key, value, seen, isLastWrite || replaces ? Coverage.All : Coverage.Seen, options, order, deadline)
@@ -167,7 +167,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var isMoving = cluster.PositionOfSelf(slot) >= 0 && cluster.PositionToRead(slot) < 0; // its own copy then counts as no answer
         if (isLastWrite && covering == 1 && !isMoving)
         {
-            // A stand-in does not know what the owners hold. If one can be reached after all, it may object.
+            // A stand-in does not know what the owners hold. An owner that turns out to be reachable may report a higher dot.
             request = request with { MayBeOutdone = cluster.PositionToRead(slot) < 0 };
         }
         else if (isLastWrite)
@@ -201,8 +201,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             : TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: IsSloppy(options) && !options.DependsOnValue);
     }
 
-    // Reads what there is, and then writes once. An owner's objection to a write that is on its way must not widen what the write replaces:
-    // others may have read it, and written, by then.
+    // Reads the current versions, then writes once. An owner's reply must not widen what the write replaces, since others may have read it
+    // and built on it by then.
     private async ValueTask<WriteOutcome?> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
     {
         var (cluster, value) = (request.Cluster, request.Value);
@@ -219,7 +219,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var held = reading.Container!;
         if (request.Options.RequestId is { } id && Presentation.WrittenBy(id, held) is not null)
         {
-            // The retry of a write that is there already, perhaps through another owner. It must not replace what has come beside it since.
+            // This is a retry of a stored write, perhaps through another owner. It must not replace siblings that have arrived since.
             return await SpreadAsync(request, new ClientWrite(value, seen, Coverage.Seen, id, default));
         }
 
@@ -261,10 +261,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     private static bool IsSloppy(WriteOptions options) => options is { Sloppy: not false, Order: not WriteOrder.Required };
 
-    // The number of owners that a last write asks for the last one before it.
+    // The number of owners that a last-write-wins write asks for the key's highest dot.
     private static int AskedBefore(Quorums quorums, int? w) => Math.Max(quorums.Overlap ? quorums.Covering : 1, w ?? quorums.Writes);
 
-    /// <summary>True if a later topology is here, under which the request has to start again.</summary>
+    /// <summary>True if this node has learned a newer topology, so that the request must restart.</summary>
     public async ValueTask<bool> IsOvertakenAsync(Newer newer, Deadline deadline) =>
         newer.IsThere && await parts.LearnAsync(newer, deadline) is not null;
 
@@ -357,7 +357,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             );
     }
 
-    /// <summary>Returns a context as clients are given it.</summary>
+    /// <summary>Encodes a context as a token for clients.</summary>
     public static ContextToken Token(ClusterSnapshot cluster, Slot slot, VersionVector seen) =>
         new(new CausalContext(slot, seen).ToToken(cluster.ClusterId));
 
@@ -379,13 +379,13 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         /// </summary>
         public bool MayBeOutdone { get; init; }
 
-        /// <summary>True if the write finds out itself what it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
+        /// <summary>True if the write first reads the versions that it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
         public bool Replaces { get; init; }
 
         /// <summary>True if the write depends on what its leader has read.</summary>
         public bool IsAtomic { get; init; }
 
-        /// <summary>The notices of a write that heeds holds; null for any other.</summary>
+        /// <summary>The notices of a write that respects holds; null for any other.</summary>
         public OrderedWrite? Ordered { get; init; }
     }
 }

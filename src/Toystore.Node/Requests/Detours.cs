@@ -3,7 +3,7 @@ using Toystore.Core.Healing;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>The ways around broken links that cost this node the quorum of some slots. Immutable.</summary>
+/// <summary>Relay routes around the broken links that cost this node the quorum of some slots. Immutable.</summary>
 /// <param name="Relays">For each member that this node cannot reach, a member that can.</param>
 /// <param name="CutOff">The slots of which this node reaches enough owners only through relays. Never empty.</param>
 internal sealed record Detours(IReadOnlyDictionary<NodeId, NodeId> Relays, SlotSet CutOff);

@@ -33,8 +33,8 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
     }
 
     /// <summary>
-    /// Begins a read, whose key must not change meanwhile. It has no result if the record, its slot or its owners do not suit, if the time
-    /// would not do for a second read, or if the request is traced. <paramref name="mayReadDisk"/>: true to ask for the digests
+    /// Begins a read, whose key must not change meanwhile. It has no result if the record, its slot or its owners are not eligible, if
+    /// there would be no time for a second read, or if the request is traced. <paramref name="mayReadDisk"/>: true to ask for the digests
     /// even if this node's copy is not in memory (<see cref="DigestRead.NeedsOwnCopy"/>). <paramref name="hold"/>: has the other owners
     /// hold the key first; this node has to hold it already.
     /// </summary>
@@ -83,7 +83,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         return _questions?.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time)) ?? default;
     }
 
-    // Returns false if too few owners suit. `self`: this node's position among them; negative if it is none.
+    // Returns false if too few owners are eligible. `self`: this node's position among the owners; negative if it is not one.
     private bool TryAsk(Key key, Slot slot, int self, int others, HoldName hold)
     {
         var asked = cluster.RemovedOf(slot);

@@ -2,13 +2,14 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// The writes that other nodes forward to this one, so that a node which stops can hand them over to the next owners. A write that is cut
-/// off has an unknown outcome, and two owners that run steps of one key at the same time may give out a number twice. So a node first
-/// begins no more writes and finishes the others. Only then does it refuse steps, and tell the members that it leaves.
+/// off has an unknown outcome, and two owners that run atomic operations on one key at the same time may give out a number twice. So a node
+/// first stops accepting writes and finishes those in progress. Only then does it refuse atomic operations, and tell the members that it
+/// leaves.
 /// </summary>
 internal sealed class Handover
 {
     /// <summary>
-    /// The outcome by which the sender of a step knows that it may turn to the next owner. Its text is part of the peer protocol.
+    /// The outcome that tells the sender of an atomic operation to try the next owner. Its text is part of the peer protocol.
     /// </summary>
     public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.");
 
@@ -22,7 +23,7 @@ internal sealed class Handover
     /// <summary>True once no more writes begin.</summary>
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
-    /// <summary>Completes when steps may be refused.</summary>
+    /// <summary>Completes when atomic operations may be refused.</summary>
     public Task Over => _over.Task;
 
     /// <summary>Counts a write as under way until <see cref="Leave"/>. False if it must not begin.</summary>
@@ -41,7 +42,7 @@ internal sealed class Handover
     /// <summary>Ends a write that <see cref="TryEnter"/> has counted.</summary>
     public void Leave() => Interlocked.Decrement(ref _underway);
 
-    /// <summary>Lets no more writes begin.</summary>
+    /// <summary>Stops accepting writes.</summary>
     public void Close() => Interlocked.Exchange(ref _isClosed, true);
 
     /// <summary>Notes that the writes under way have ended, or that their time is up.</summary>

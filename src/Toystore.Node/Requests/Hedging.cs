@@ -35,8 +35,8 @@ internal sealed class Hedging(TimeProvider time)
     }
 
     /// <summary>
-    /// The time for which a batch waits for its answers. Then its requests go on one by one, at several times the cost. So it outlasts a
-    /// garbage collection at either node, after which both have to catch up.
+    /// The timeout for a batch's answers, after which its requests are retried one by one at several times the cost. It is long enough for
+    /// a garbage collection at either node, and for both to catch up afterwards.
     /// </summary>
     public TimeSpan PatienceOfBatch => new(Math.Max(4 * Delay.Ticks, PatienceMin.Ticks));
 
@@ -58,7 +58,7 @@ internal sealed class Hedging(TimeProvider time)
         }
     }
 
-    /// <summary>Adds the share of a read that begins to the budget.</summary>
+    /// <summary>Adds one read's share to the hedging budget.</summary>
     public void Earn()
     {
         lock (_lock)

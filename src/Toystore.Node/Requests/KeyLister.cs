@@ -13,8 +13,8 @@ namespace Toystore.Node.Requests;
 /// members that answered. So all must follow the same topology, and a round in which a member has a newer one is repeated.
 /// </summary>
 /// <remarks>
-/// Deleted keys are not sent. So a key that only few owners name is missing at the others, or deleted there, and a read decides. Rejected:
-/// to send deleted keys as well, and merge them. After a mass deletion, a page of ten keys would carry a hundred thousand others.
+/// Deleted keys are not sent. So a key that only few owners name is missing at the others, or deleted there, and a read decides. Sending
+/// and merging deleted keys too would cost too much. After a mass deletion, a page of ten keys would carry a hundred thousand others.
 /// </remarks>
 internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordinator coordinator, KeyCounter counter)
 {
@@ -114,7 +114,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         return new ListOutcome.Page(new ListedKeys(keys), isLast ? null : path.After) { Prefixes = groups };
     }
 
-    // Asks all members. Those that are silent are waited for once, not in every round, and then for as long as the others are too few.
+    // Asks all members. A silent member is waited for only once per listing, unless the others are too few.
     private async Task<(Dictionary<NodeId, PeerReply.Keys> Pages, Newer Newer, string? Failure)> AskAllAsync(
         ClusterSnapshot cluster,
         PeerRequest request,
@@ -212,8 +212,8 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         return null;
     }
 
-    // Returns the visible keys up to the last one that all answers have reached, one of each group, and after which key to go on if that is
-    // before. Null if nobody can tell whether some key is there.
+    // Returns the visible keys, one per group, up to the last key that all answers cover. `Next` is the key to continue after, if the page
+    // ends sooner. Returns null if some key's existence cannot be determined.
     private async ValueTask<(List<ListedKey> Visible, Key? Next)?> MergeAsync(
         ClusterSnapshot cluster,
         Dictionary<NodeId, PeerReply.Keys> pages,
@@ -285,8 +285,8 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         bool MayShow(in HeldKey held) => held.Unknowing || ValuesOf(cluster, held, options.Policy, now) > 0;
     }
 
-    // Returns the number of owners that must name a key for it to be there without a read, which is also the R of that read: R as a rule,
-    // but all owners that answered if R + W <= N, because R of them may have missed a delete.
+    // Returns the number of owners that must list a key for it to count as existing. A key with fewer is read with this number as R. It is
+    // normally R, but all owners that answered if R + W <= N, because R of them may have missed a delete.
     private static int Enough(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot, int? r)
     {
         var quorums = cluster.Ring.QuorumsOf(slot);
@@ -335,7 +335,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
     private static int ValuesOf(ClusterSnapshot cluster, HeldKey held, ConflictPolicy? policy, UnixTime now) =>
         Presentation.Values(held.Container, policy ?? cluster.Topology.PolicyFor(held.Key), now).Length;
 
-    // Decides by a proper read whether a key is there. The read asks the other owners and also repairs a garbled record. An owner that has
+    // Checks with a quorum read whether a key exists. The read asks the other owners and also repairs a garbled record. An owner that has
     // not answered the listing is the last to be sent the read: it may take all the time. Null if the read cannot tell either.
     private async ValueTask<bool?> IsThereAsync(
         ClusterSnapshot cluster,

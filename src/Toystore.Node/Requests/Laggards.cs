@@ -4,9 +4,9 @@ using Toystore.Node.Copies;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Owners that lack data, as far as this node knows: it keeps hints for them, or they answered lately that they do not know. A read from
-/// such an owner finds that the owners differ, asks again and writes back. So these owners are asked last, and get what they lack without
-/// clients waiting for it.
+/// Owners that lack data, as far as this node knows: it keeps hints for them, or they recently reported lost data. A read from such an
+/// owner finds that the owners differ, asks again and writes back. So these owners are asked last, and get what they lack without clients
+/// waiting for it.
 /// </summary>
 internal sealed class Laggards(HintStore hintStore, TimeProvider time)
 {
@@ -15,7 +15,7 @@ internal sealed class Laggards(HintStore hintStore, TimeProvider time)
     private readonly Lock _lock = new(); // guards changes; readers take no lock
     private (NodeId Owner, long At)[] _unknowing = [];
 
-    /// <summary>Notes that an owner has answered that it does not know.</summary>
+    /// <summary>Notes that an owner has reported that it may have lost data.</summary>
     public void SaidUnknowing(NodeId owner)
     {
         lock (_lock)

@@ -23,7 +23,7 @@ internal readonly record struct LastWriteReading(Dot Last, bool IsCovering, Newe
     public NoticeState Notices { get; init; }
 }
 
-/// <summary>The results of leaving notices. Only in the first one do any notices stand.</summary>
+/// <summary>The results of leaving notices. The notices remain in place only for <see cref="Left"/>.</summary>
 internal enum NoticeState : byte
 {
     /// <summary>Enough owners have a notice, so the write can get its dot.</summary>

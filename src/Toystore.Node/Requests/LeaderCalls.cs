@@ -8,8 +8,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Calls to the leaders of slots, and what this node knows of the ways to them. A leader that keeps calls waiting is watched
-/// (<see cref="LeaderWatch"/>). Safe to call from any thread.
+/// Calls to slot leaders, and the known routes to them. A leader that keeps calls waiting is watched (<see cref="LeaderWatch"/>). Safe to
+/// call from any thread.
 /// </summary>
 internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProvider time)
 {
@@ -18,7 +18,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     private readonly ConcurrentDictionary<NodeId, LeaderWatch> _watches = new();
     private NodeId[]? _hubs; // by slot; the node that was last said to have borrowed it
 
-    /// <summary>The ways around this node's broken links; null unless those cost it the quorum of some slot.</summary>
+    /// <summary>The relay routes around this node's broken links; null unless those cost it the quorum of some slot.</summary>
     public Detours? Detours
     {
         get => Volatile.Read(ref field);
@@ -92,7 +92,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         return 2 * members.Count(member => CanReach(member.Id)) <= members.Length;
     }
 
-    /// <summary>Notes that a node has not answered a question that takes no time.</summary>
+    /// <summary>Notes that a node has not answered a request that should be instant.</summary>
     public void NoteSilent(NodeId node) => WatchOf(node).NoteSilent();
 
     /// <summary>Notes that a request has arrived from a node, which proves that it is alive.</summary>
@@ -117,7 +117,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     }
 
     /// <summary>
-    /// Sends a request to the node of a choice. <paramref name="givesUp"/>: true to end the call if that node stops answering.
+    /// Sends a request to the chosen node. <paramref name="givesUp"/>: true to end the call if that node stops answering.
     /// <paramref name="canBeRepeated"/>: false if that would leave the outcome of a write unknown.
     /// </summary>
     public ValueTask<PeerReply> CallAsync(

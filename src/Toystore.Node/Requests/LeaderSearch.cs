@@ -8,8 +8,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// One request's walk to the node that runs it, for Redis jobs and conditional writes alike. The caller asks the node of
-/// <see cref="Choice"/> and passes its reply to <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
+/// Finds the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/> and passes its reply to
+/// <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
 /// </summary>
 /// <remarks>From level 7 on, the search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch

@@ -49,7 +49,9 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
     /// <summary>Notes that a request has arrived from the node.</summary>
     public void NoteRequest() => Volatile.Write(ref _hasAsked, true);
 
-    /// <summary>Notes that the node has not answered a quick question. It is only busy if it has just answered something else.</summary>
+    /// <summary>
+    /// Notes that the node has not answered a quick question. It counts as busy rather than silent if it has just answered something else.
+    /// </summary>
     public void NoteSilent()
     {
         var heardAt = peers.Health(node).LastHeard;

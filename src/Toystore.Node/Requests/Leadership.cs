@@ -7,9 +7,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Chooses the node that runs an operation on a slot. The <em>leader</em> is the slot's first owner that is not known to be out of action.
-/// Every node makes the same choice, so all atomic operations of a slot meet at one owner. Safety does not depend on that: a leader needs a
-/// ballot (docs/protocols/atomic.md).
+/// Chooses the node that runs an operation on a slot. The <em>leader</em> is the first of the slot's owners that is not known to be
+/// unavailable. Every node makes the same choice, so all atomic operations of a slot meet at one owner. Safety does not depend on that: a
+/// leader needs a ballot (docs/protocols/atomic.md).
 /// </summary>
 internal static class Leadership
 {

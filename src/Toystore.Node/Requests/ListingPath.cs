@@ -5,7 +5,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>The path of a listing through the keys: their order, and how far it has come.</summary>
+/// <summary>The order of a listing, and its current position.</summary>
 internal abstract class ListingPath : IComparer<Key>
 {
     /// <summary>
@@ -19,7 +19,7 @@ internal abstract class ListingPath : IComparer<Key>
     /// <summary>Returns the path that a listing asks for.</summary>
     public static ListingPath Of(ListOptions options) => options.Order == ListOrder.Name ? new ByName(options) : new ByPlace(options);
 
-    /// <summary>Returns the question for the next keys.</summary>
+    /// <summary>Returns the request for the next keys.</summary>
     public abstract PeerRequest Ask(int limit);
 
     /// <summary>Moves to the place right after a key.</summary>
@@ -27,7 +27,7 @@ internal abstract class ListingPath : IComparer<Key>
     /// <param name="isListed">True if the page shows the key, or its group.</param>
     public abstract void GoBeyond(Key key, bool isListed);
 
-    /// <summary>True if both keys are in one group, which is listed instead of them.</summary>
+    /// <summary>True if both keys belong to the same group, which is listed in their place.</summary>
     public virtual bool Joins(Key one, Key other) => false;
 
     /// <summary>Returns the group that is listed instead of a key; null if the key is listed itself.</summary>
@@ -80,7 +80,7 @@ internal abstract class ListingPath : IComparer<Key>
                 return;
             }
 
-            // A key with the name of its group would stand for all that is in it.
+            // A key that equals its group's name cannot be the cursor, which would then skip the whole group.
             After = group.Length == key.Length ? After : key;
             GoTo(KeyGroups.After(key));
         }

@@ -31,13 +31,13 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
     // The number of names that are read at once.
     private const int NamesAtOnce = 256;
 
-    // The number of names above which a walk through the records follows, whatever it costs: they are held in memory.
+    // The limit on the names that a prefix lookup holds in memory. Beyond it, the records are scanned instead.
     private const int NamesMax = 64 << 10;
 
     /// <summary>
-    /// Returns the next keys that a <see cref="PeerRequest.ScanKeys"/> or <see cref="PeerRequest.ScanNames"/> asks for, as far as half of
-    /// the time left allows. Returns <see cref="PeerReply.StaleEpoch"/> if this node follows another topology in the end: it may have given
-    /// away keys that the caller relies on it for.
+    /// Returns the next keys that a <see cref="PeerRequest.ScanKeys"/> or <see cref="PeerRequest.ScanNames"/> asks for, using at most half
+    /// of the remaining time. Returns <see cref="PeerReply.StaleEpoch"/> if this node has changed its topology meanwhile, since it may have
+    /// given away keys that the caller expects from it.
     /// </summary>
     public async ValueTask<PeerReply> ScanAsync(
         ClusterSnapshot cluster,
@@ -120,8 +120,8 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
         return new PeerReply.Keys(page.Found, null);
     }
 
-    // Finds the keys with a prefix by their names. Null if there may be more of them than a walk has to pass until the page is full, or if
-    // the store does not know.
+    // Looks up the keys with a prefix in the name index. Returns null if scanning the records may be cheaper, or if the index is
+    // unavailable.
     private async ValueTask<PeerReply?> FindByNameAsync(PeerRequest.ScanKeys request, Deadline stop, CancellationToken cancellationToken)
     {
         if (request.Prefix.IsEmpty)
@@ -241,7 +241,7 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
     /// <param name="Prefix">The prefix of the keys that are wanted.</param>
     /// <param name="Limit">The number of keys that are wanted.</param>
     /// <param name="OnlyVisible">True if only keys that show a value, in the database of the prefix, are wanted.</param>
-    /// <param name="Now">The time at which they show it.</param>
+    /// <param name="Now">The time against which expiries are checked.</param>
     private sealed record Page(ReadOnlyMemory<byte> Prefix, int Limit, bool OnlyVisible, UnixTime Now)
     {
         public List<HeldKey> Found { get; } = [];

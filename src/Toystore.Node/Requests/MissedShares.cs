@@ -16,8 +16,9 @@ namespace Toystore.Node.Requests;
 /// W. Copies beyond the limits are not kept, but noted for repair.
 /// </summary>
 /// <remarks>
-/// A hint costs more than the write at all owners together. So beyond <paramref name="promptMax"/> writes in a period the small ones wait
-/// for a period (<see cref="WaitingShares"/>). For the floors such a write is a message on its way: a mark that has passed it refuses it.
+/// A hint costs more than the write at all owners together. So after <paramref name="promptMax"/> writes in a period, small ones are
+/// buffered for a period (<see cref="WaitingShares"/>). The floors treat a buffered write as a message in flight: it is refused once a mark
+/// has passed it.
 /// </remarks>
 internal sealed class MissedShares(
     CurrentCluster current,
@@ -43,7 +44,7 @@ internal sealed class MissedShares(
     private int _missed; // in that period
     private WaitingShares? _waiting; // null unless KeepWaitingAsync runs
 
-    /// <summary>The number of copies that are being kept without a wait, and the size of those that wait.</summary>
+    /// <summary>The number of hints being written, and the size of the buffered ones.</summary>
     public QueueReading[] Queues
     {
         get
@@ -59,7 +60,7 @@ internal sealed class MissedShares(
         }
     }
 
-    /// <summary>True if some copies wait, or have waited and are not kept yet.</summary>
+    /// <summary>True if any buffered write has not been stored as a hint yet.</summary>
     public bool AnyWait => Volatile.Read(ref _waiting) is not null;
 
     /// <summary>Keeps the copy that an owner was to be sent, if the owner still owns the key. Returns at once.</summary>

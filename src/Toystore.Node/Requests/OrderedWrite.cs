@@ -9,7 +9,7 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>A single plain write, or the write-back of a read, that heeds holds (<see cref="PlainOrder"/>), with its notices.</summary>
+/// <summary>A single plain write or read repair that respects holds (<see cref="PlainOrder"/>), with its notices.</summary>
 /// <param name="parts">The parts of the coordinator.</param>
 /// <param name="cluster">The topology under which the notices are left.</param>
 /// <param name="place">The key.</param>

@@ -36,17 +36,19 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
         );
     }
 
-    /// <summary>Returns a need for <paramref name="needed"/> of the first <paramref name="owners"/>, whichever set they are in.</summary>
+    /// <summary>
+    /// Returns a quorum of any <paramref name="needed"/> of the first <paramref name="owners"/> owners, current or future.
+    /// </summary>
     public static OwnersNeeded Any(int owners, int needed) => new(OwnerSet.First(owners), needed, default, 0);
 
-    /// <summary>The W that people are told: the larger one of both sets.</summary>
+    /// <summary>The W reported to clients: the larger of the two sets' quorums.</summary>
     public int Most => Math.Max(OfOld, OfNew);
 
     /// <summary>Starts to count the owners that hold the write.</summary>
     public WriteQuorum Begin() => OfNew == 0 ? new WriteQuorum(Old.Count, OfOld) : new WriteQuorum(Old, OfOld, New, OfNew);
 
     /// <summary>
-    /// Returns the number of members needed besides these owners, if each stands in where it counts most; 0 if the owners are enough.
+    /// Returns the smallest number of stand-ins that would complete the quorum with these owners; 0 if the owners are enough.
     /// </summary>
     public int Missing(OwnerSet owners)
     {

@@ -10,23 +10,21 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>
-/// Goes on asking owners what they hold, for a write that replaces it, after a read has heard too few of them.
-/// </summary>
+/// <summary>Keeps asking owners for their copies on behalf of a replacing write, after its read has missed the quorum.</summary>
 /// <remarks>
-/// A read gives up as soon as R answers are out of reach, since it then shows nothing. The write goes on in any case, and whatever it has
-/// not heard of stays beside it. So every owner matters: one whose answer was still on its way, one that does not know but holds what came
-/// after its loss, and one that is overloaded or could not read its disk this time.
+/// A read gives up as soon as it cannot get R answers. The write proceeds regardless, and any version that it has not seen survives as a
+/// sibling. So every owner matters, including one that is slow, one that lost data but has newer writes, and one that is overloaded or had
+/// a read error.
 /// </remarks>
 /// <param name="parts">The parts of this node.</param>
 /// <param name="cluster">The cluster as the read saw it.</param>
 /// <param name="key">The key.</param>
 /// <param name="heard">The answers that the read got.</param>
-/// <param name="until">The moment at which the write goes on with what is known.</param>
+/// <param name="until">The deadline after which the write proceeds with the answers so far.</param>
 internal sealed class PatientQuestion(CoordinationParts parts, ClusterSnapshot cluster, Key key, ReadQuorum heard, Deadline until)
     : Gathering
 {
-    // The pause before an owner is asked again doubles from the one to the other.
+    // The delay between retries doubles from PauseMin up to PauseMax.
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(128);
 

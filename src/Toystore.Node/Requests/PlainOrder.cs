@@ -20,17 +20,17 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 internal static class PlainOrder
 {
-    /// <summary>The notice of a store that has left none. Names of real notices are odd.</summary>
+    /// <summary>The placeholder for a write that has left no notice. Names of real notices are odd.</summary>
     public const ulong NoNotice = 2;
 
-    /// <summary>True if plain requests of a slot heed holds.</summary>
+    /// <summary>True if plain requests of a slot respect holds.</summary>
     public static bool AppliesTo(ClusterSnapshot cluster, Slot slot) => cluster.HasOneOrder && cluster.Ring.QuorumsOf(slot).Overlap;
 
-    /// <summary>True if plain requests of a key heed holds. Those of a counter that merges do not.</summary>
+    /// <summary>True if plain requests of a key respect holds. Those of a counter that merges do not.</summary>
     public static bool AppliesTo(ClusterSnapshot cluster, Slot slot, Key key) =>
         AppliesTo(cluster, slot) && cluster.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
-    /// <summary>Returns the number of owners that always includes one at which a round holds its keys.</summary>
+    /// <summary>Returns the number of owners needed to overlap with any quorum at which a round holds its keys.</summary>
     public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
 
     /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
@@ -54,7 +54,7 @@ internal static class PlainOrder
     public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>
         parts.Replica.Holds.StateOf(place) == HoldState.Held && cluster.Owns(place.Slot) && parts.ReachesMajority(cluster, place.Slot);
 
-    /// <summary>True if no hold can have expired that began after a request did, at this timestamp.</summary>
+    /// <summary>True if the request that began at this timestamp is so recent that no hold taken since can have expired.</summary>
     public static bool IsPrompt(this CoordinationParts parts, long began) => parts.Time.GetElapsedTime(began) <= parts.Limits.Timeout;
 
     /// <summary>True if a copy with this verdict counts.</summary>
@@ -77,7 +77,7 @@ internal static class PlainOrder
             return CopyCounts.No;
         }
 
-        // Where no hold has ever ended, a higher dot is not that of a round which has read this copy.
+        // If no hold was ever released in this slot, a higher dot cannot come from a round that read this copy.
         return watch.Releases == 0 ? CopyCounts.Yes
             : isLast ? CopyCounts.IfPrompt
             : CopyCounts.No;

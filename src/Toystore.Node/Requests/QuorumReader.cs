@@ -29,19 +29,21 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
         init;
     }
 
-    /// <summary>True if an owner has said that it holds something else, and its container did not arrive in time.</summary>
+    /// <summary>True if an owner's digest differed, and its container did not arrive in time.</summary>
     public bool IsPartial { get; init; }
 
     /// <summary>The merged content of owners that differ, if a disk that is full or read-only has refused it; null otherwise.</summary>
     public Container? Refused { get; init; }
 
-    /// <summary>True if this node was left out because it holds more than the others. No step can build on such a read.</summary>
+    /// <summary>
+    /// True if this node was left out because it holds more than the others. No atomic operation can build on such a read.
+    /// </summary>
     public bool IsBehindOwn { get; init; }
 
     /// <summary>True if this node is an owner, and the others have decided without its copy, which may hold more.</summary>
     public bool LacksOwnCopy { get; init; }
 
-    /// <summary>Returns the outcome of a read that has no container, and needed so many answers.</summary>
+    /// <summary>Returns the outcome of a failed read, given the number of answers that it needed.</summary>
     public ReadOutcome.Unavailable Failure(int needed) =>
         new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null, IsHeld = Transient == Refusals.Held };
 }
@@ -66,12 +68,12 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private readonly RecordHealing _healing = new(parts);
     private readonly ReadGatherings _gatherings = new(parts);
 
-    /// <summary>The number of keys that are being healed in the background.</summary>
+    /// <summary>The number of keys that are being repaired in the background.</summary>
     public int Healing => _healing.Count;
 
     /// <summary>
-    /// Gives up what was lost with the only copy of a key: the key counts as empty from now on. Returns false if a part of it is left, or
-    /// if other owners might have it.
+    /// Accepts the loss of a key's only copy, so that the key counts as empty from now on. Returns false if a part of it is left, or if
+    /// other owners might have it.
     /// </summary>
     public async ValueTask<bool> GiveUpAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
@@ -136,8 +138,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 }
             }
 
-            // Some owners do not answer. The copies of the others are needed all the same, and some may have sent only a digest that
-            // differs: the next round asks for one container less, unless as many are here.
+            // Some owners do not answer, but the others' copies are still needed, and some have perhaps sent only a digest. So ask again
+            // for one container fewer, unless that many have already arrived.
             needed--;
             if (isWhole || newer.IsThere || containers >= needed || until.HasPassed(parts.Time))
             {
@@ -211,7 +213,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 var state = await gathering.DecideAsync();
                 if (order != ReadOrder.None && NeedsLeader(gathering, state, order, began))
                 {
-                    // After a restart an owner is unsure of whole slots. The others can spare the leaders that load.
+                    // After a restart, an owner is unsure about holds in whole slots. Asking the other owners keeps those reads away from
+                    // the leaders.
                     var others = cluster.Ring.Owners(slot).Length - gathering.Unsure.Count;
                     if (gathering.IsHeld || gathering.Unsure.Count == 0 || ahead.Count > 0 || others < needed)
                     {
@@ -242,7 +245,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                         var repaired = await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince);
                         if (lacking.Count > 0)
                         {
-                            // Not with what was written back: the others may have answered before the record was lost.
+                            // The repair needs a fresh read, because the others may have answered this one before the record was lost.
                             _ = _healing.BeginAsync(cluster, key, lacking);
                         }
 
@@ -299,7 +302,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
         return read.HasReachedOwners && (read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !parts.IsPrompt(began));
     }
 
-    // True if no later read by the old owners or by the new ones knows less than this one, or if that is not promised.
+    // True if enough old and new owners hold the result that no later read can return an older one, or if the quorums do not promise that.
     private static bool IsWithBoth(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
     {
         if (read.Merged.IsEmpty || !IsPromised(cluster, slot, read, needed))
@@ -311,7 +314,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
         return OwnersNeeded.Of(cluster, slot).Missing(holders) == 0;
     }
 
-    // Returns the owners that hold the merged content, if the others are a quorum. A strict read needs this node: steps write here.
+    // Returns the owners that hold the merged content, if the others are a quorum. A strict read cannot leave out this node, because atomic
+    // operations write here.
     private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
     {
         var (holders, self) = (HoldersOf(cluster, slot, read), cluster.PositionToRead(slot));
@@ -336,7 +340,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed) =>
         cluster.Ring.QuorumsOf(slot) is var quorums && needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
 
-    // `orderedSince`: the timestamp at which a read began that heeds holds; null for any other.
+    // `orderedSince`: the start timestamp of a read that respects holds; null for any other.
     private async ValueTask<QuorumReading> GiveBackAsync(
         ClusterSnapshot cluster,
         Key key,

@@ -3,7 +3,7 @@ using Toystore.Core.Voting;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Notes what owners say of their holds, for reads that heed them (<see cref="PlainOrder"/>).</summary>
+/// <summary>Records the holds that owners report, for reads that respect them (<see cref="PlainOrder"/>).</summary>
 internal sealed partial class ReadGathering
 {
     private ReadOrder _order;
@@ -58,7 +58,7 @@ internal enum ReadOrder : byte
     /// <summary>The read ignores holds.</summary>
     None,
 
-    /// <summary>The read heeds holds.</summary>
+    /// <summary>The read respects holds.</summary>
     Ordered,
 
     /// <summary>The read asks the other owners, after some were unsure. It gives up early, since the leader can answer too.</summary>

@@ -3,19 +3,19 @@ using Toystore.Core;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Recycles the object. An answer may come long after the read has ended, so the object counts who may still touch it: the reader, each
-/// question without an answer, and the timer. The last of them gives the object back.
+/// Pools the object by reference counting, since an answer may arrive long after the read has ended. The reader, each unanswered request
+/// and the timer hold a reference. The last one returns the object to the pool.
 /// </summary>
 /// <remarks>
-/// In doubt the object is not given back, and is garbage like any other. That happens if the timer has woken it, since the timer may still
-/// use it, and if a question ended in an exception.
+/// When in doubt, the object is left to the garbage collector. That happens if the timer has woken it, since the timer may still use it,
+/// and if a question ended in an exception.
 /// </remarks>
 internal sealed partial class ReadGathering
 {
     private int _holders;
 
     /// <summary>
-    /// Ends one use of the object, which that user must not touch any more. The reader calls this once, after it has taken the result.
+    /// Releases one reference, after which the caller must not touch the object. The reader calls this once, after it has taken the result.
     /// </summary>
     public void LetGo()
     {

@@ -11,8 +11,8 @@ namespace Toystore.Node.Requests;
 /// <summary>Asks stand-ins in the place of owners that cannot answer.</summary>
 internal sealed partial class ReadGathering
 {
-    // Counts the members that may be asked as stand-ins, as far as the fold has room for them. Owners are not among them: those that only
-    // take writes while the slot moves hold no hints of it, and do not know it.
+    // Counts the possible stand-ins, up to the capacity of ReadQuorum. The write-only owners of a moving slot are excluded: they have
+    // neither hints for it nor all of its data.
     private int CountStandIns(OwnerSet removed)
     {
         var others = _cluster.Topology.Members.Length - _cluster.Ring.AllOwners(_slot).Length + removed.Count;

@@ -17,7 +17,7 @@ internal sealed class ReadGatherings(CoordinationParts parts)
         }
     }
 
-    /// <summary>Gives an object back to the pool that nobody uses any more.</summary>
+    /// <summary>Returns an object to the pool, after its last reference is released.</summary>
     public void Recycle(ReadGathering gathering)
     {
         lock (_spare)

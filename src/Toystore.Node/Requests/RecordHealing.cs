@@ -15,16 +15,16 @@ namespace Toystore.Node.Requests;
 /// as the key has been written anew.
 /// </summary>
 /// <remarks>
-/// A record may rot again while others are asked for it, and with it a write that was acknowledged since and that they did not have yet. So
-/// an owner believes that a container completes its record only if the container comes with the owner's stamp, which changes when a record
-/// is lost. An owner whose stamp is not known here refuses the container and tells the stamp. The others are then asked again.
+/// A record may be damaged again during the repair, and lose a newly acknowledged write that the other owners' answers lack. So an owner
+/// accepts a container as complete only if it carries the owner's stamp, which changes whenever a record is lost. Otherwise the owner
+/// refuses it and returns its stamp, and the others are asked again.
 /// </remarks>
 internal sealed class RecordHealing(CoordinationParts parts)
 {
-    // The keys being healed in the background, at most one per read under way. Also the lock that guards them.
+    // The keys being repaired in the background, at most one per read under way. Also the lock that guards them.
     private readonly HashSet<Key> _underway = [];
 
-    /// <summary>The number of keys that are being healed in the background.</summary>
+    /// <summary>The number of keys that are being repaired in the background.</summary>
     public int Count
     {
         get
@@ -36,7 +36,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
         }
     }
 
-    /// <summary>Heals a key in the background, unless that is under way.</summary>
+    /// <summary>Starts to repair a key in the background, unless a repair is already running.</summary>
     public async Task BeginAsync(ClusterSnapshot cluster, Key key, OwnerSet unknowing)
     {
         lock (_underway)
@@ -110,7 +110,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
                 return HealingEnd.Whole;
             }
 
-            // Each owner may have to tell its stamp once.
+            // Each owner may refuse once, to return its stamp.
             if (tries == all || !writing.CopyStamps(stamps))
             {
                 return HealingEnd.Open;
@@ -209,9 +209,9 @@ internal enum HealingEnd : byte
     /// <summary>Too few owners answered, or could store the key. To be tried again.</summary>
     Open,
 
-    /// <summary>All owners that were to get the key back know it again.</summary>
+    /// <summary>All owners that needed the repair have a complete copy again.</summary>
     Whole,
 
-    /// <summary>All owners have answered: none of them knows the key, and none has anything of it.</summary>
+    /// <summary>All owners have answered, and all have lost the whole record.</summary>
     NobodyHasAny,
 }

@@ -94,7 +94,7 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
         return answers;
     }
 
-    /// <summary>Notes that a write is done, so that <see cref="BringMissedAsync"/> sees to the owners that lack it.</summary>
+    /// <summary>Marks a write as acknowledged, so that <see cref="BringMissedAsync"/> delivers it to the owners that lack it.</summary>
     public void NoteDone(in Replicated write)
     {
         var end = write.FirstCall + cluster.Ring.AllOwners(write.Slot).Length - 1;
@@ -108,8 +108,8 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
     }
 
     /// <summary>
-    /// Waits for the last owners, which no client does. Then sends again what they have not stored, or keeps it for them. Returns true if
-    /// they have stored everything.
+    /// Waits in the background for the remaining owners, then resends the writes that they missed or keeps hints. Returns true if they had
+    /// stored everything.
     /// </summary>
     public async ValueTask<bool> BringMissedAsync(Deadline deadline)
     {
@@ -133,8 +133,8 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
     }
 
     /// <summary>
-    /// Brings a write that is done to an owner that has missed it with this reply. An owner that cannot keep up with batches is not sent
-    /// their writes once more, one by one. Nor is one that is down, unless another member can stand in for it.
+    /// Resends an acknowledged write to an owner that missed it, or keeps a hint. Writes are not resent one by one to an owner that cannot
+    /// keep up with batches, nor to one that is down, unless another member can stand in for it.
     /// </summary>
     public static void BringMissed(
         CoordinationParts parts,

@@ -8,7 +8,7 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Routes the requests that heed holds (<see cref="PlainOrder"/>). The client's node decides whether they fall back: an owner that it
+/// Routes the requests that respect holds (<see cref="PlainOrder"/>). The client's node decides whether they fall back: an owner that it
 /// asks may be cut off from a majority that this node reaches.
 /// </summary>
 internal sealed partial class Router

@@ -5,8 +5,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// The batches that the plain requests of all connections join. In a round of a <see cref="SocketLoop"/> a batch stays open until all
-/// sockets have been read, so fifty clients with one request each cost as little as one pipeline. Elsewhere it is one connection's alone.
+/// The batches that the plain requests of all connections join. During one iteration of a <see cref="SocketLoop"/> a batch stays open until
+/// all sockets have been read, so fifty clients with one request each cost as little as one pipeline. Outside such a loop, each connection
+/// has its own batch.
 /// </summary>
 /// <remarks>
 /// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write of this node for another
@@ -16,7 +17,7 @@ namespace Toystore.Node.Requests;
 /// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
 /// </para>
 /// </remarks>
-/// <param name="batchAfter">Returns the requests for a new batch, given those of a spare one; null if the node takes none.</param>
+/// <param name="batchAfter">Creates a batch, reusing the given spare one if it can; returns null if the node accepts no batches.</param>
 /// <param name="time">The clock for the time that a batch stays open.</param>
 internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
 {
@@ -31,7 +32,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
     private readonly ConcurrentQueue<Batch> _spares = new();
 
-    /// <summary>The kinds of requests, in the order in which a round ends their batches: only the last three may block.</summary>
+    /// <summary>The kinds of requests, in the order in which a loop iteration ends their batches: only the last three may block.</summary>
     public enum Kind
     {
         Reads,
@@ -44,8 +45,8 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
     /// <summary>
     /// Returns the batch for the thread's next request; null if the node takes none. The caller holds it (<see cref="Batch.Hold"/>), and
-    /// calls <see cref="Batch.EndAsync"/> before it awaits anything else. <paramref name="within"/>: the request's own deadline, which
-    /// that of the batch precedes by a sixteenth of its time at most; null for the time that a request has.
+    /// calls <see cref="Batch.EndAsync"/> before it awaits anything else. <paramref name="within"/>: the request's deadline; null for the
+    /// default timeout. Sharing a batch shortens it by at most a sixteenth.
     /// </summary>
     public Batch? Open(Kind kind, Deadline? within = null)
     {
@@ -77,7 +78,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
 
         public Lane this[Kind kind] => _byKind[(int)kind];
 
-        /// <summary>Has the open batches ended with the current round. Returns false if the thread is not in one.</summary>
+        /// <summary>Schedules the open batches to end with the current loop iteration. Returns false if the thread is not in one.</summary>
         public bool TryEndWithRound() => SocketLoop.IsInRound && (_isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound));
 
         private void EndRound()
@@ -108,7 +109,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
         public void Count(int requests) => Interlocked.Add(ref _underway, requests);
     }
 
-    /// <summary>A batch of one kind. It is used again once all who hold it have released it.</summary>
+    /// <summary>A batch of one kind. It is reused after its last holder releases it.</summary>
     internal sealed class Batch(SharedBatches owner, RequestBatch requests)
     {
         private TaskCompletionSource? _ended; // null unless somebody has to wait
@@ -178,7 +179,9 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
             }
         }
 
-        /// <summary>Has the requests carried out, at once if waiting for more would save nothing. Completes with their outcomes.</summary>
+        /// <summary>
+        /// Runs the requests, immediately if waiting for more would save nothing. Completes when their outcomes are known.
+        /// </summary>
         public Task EndAsync()
         {
             if (_ended is null && IsOpen)
@@ -212,7 +215,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
             return _waiters[^1].Task;
         }
 
-        /// <summary>True if an open batch had better wait for more requests than end with its round.</summary>
+        /// <summary>True if an open batch should wait for more requests instead of ending with this loop iteration.</summary>
         public bool MayLinger() =>
             _lane.Underway is >= BusyMin and var underway
             && Count < underway
@@ -250,7 +253,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
             Release();
         }
 
-        // A task resumes nobody inline on a thread that has a synchronization context.
+        // A task does not run continuations inline on a thread with a synchronization context.
         private void ResumeWaiters()
         {
             var context = SynchronizationContext.Current;

@@ -9,7 +9,7 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// Carries out writes that arrive one by one, over HTTP or <see cref="IToystore"/>, in a <see cref="RequestBatch"/>: together with the
-/// others of their round, or as a batch of one. Safe to call from any thread.
+/// others of the same loop iteration, or as a batch of one. Safe to call from any thread.
 /// </summary>
 internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordinator)
 {
@@ -17,8 +17,8 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     private readonly SharedBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
 
     /// <summary>
-    /// Writes or deletes a key, unless the options ask for more than a batch does. Returns null if nothing was done: the key has to be
-    /// written in another way. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
+    /// Writes or deletes a key, unless the options rule out batching. Returns null if nothing was done: the key has to be written outside a
+    /// batch. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
     /// </summary>
     public ValueTask<WriteOutcome?> TryAsync(
         Key key,
@@ -30,8 +30,8 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         Deadline deadline
     )
     {
-        // Values that need no context come from the Redis door, which has tried them in its own batches. A delete that is not told what it
-        // replaces has to read that. A sampled write needs spans of its own.
+        // Values that need no context come from the Redis endpoint, which has tried them in its own batches. A delete without a context has
+        // to read first. A sampled write needs spans of its own.
         if (
             !parts.BatchesSingleWrites
             || Spans.Current is not null

@@ -7,8 +7,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Missed writes that wait in memory to become hints, of each key only the last. They are encoded, since a container may keep the whole
-/// message alive that it came in. Not thread-safe.
+/// Buffers missed writes before they become hints, keeping only the latest for each owner and key. They are encoded, since a container may
+/// keep the whole message alive that it came in. Not thread-safe.
 /// </summary>
 internal sealed class WaitingShares
 {
@@ -19,7 +19,7 @@ internal sealed class WaitingShares
     /// <summary>An estimate of the memory in use, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Adds a write. Returns false if it does not contain all of the one that waits for the same owner and key.</summary>
+    /// <summary>Adds a write. Returns false if it does not supersede the buffered one for the same owner and key.</summary>
     public bool TryAdd(PeerRequest.Store share, NodeId owner)
     {
         var isNew = !_shares.TryGetValue((owner, share.Key), out var earlier);
@@ -36,7 +36,7 @@ internal sealed class WaitingShares
         return true;
     }
 
-    /// <summary>Returns the writes in the order of the store, in which hints cost it least. None may be added afterwards.</summary>
+    /// <summary>Returns the writes in store order, which is the cheapest to write. None may be added afterwards.</summary>
     public IEnumerable<PeerRequest.Store> InOrder() =>
         _shares
             .OrderBy(static each => ((ulong)Slot.Of(each.Key.Key).Index << 48) | (StoreOrder.HashOf(each.Key.Key).Value >> 16))

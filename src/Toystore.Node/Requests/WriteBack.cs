@@ -12,9 +12,9 @@ internal static class WriteBack
     /// <summary>
     /// Sends the merged content of a read to the owners that answered and lack some of it, and to <paramref name="also"/>. If
     /// <paramref name="onlyStale"/> is false, sends it to every owner not known to hold it: while the slot moves, also to those that no
-    /// read asks. <paramref name="stamps"/>: the stamps that owners had before the read, as far as they are known, if those that answered
-    /// that they do not know the key know it again with this; null if not. No other owner does: a record may be garbled, and a write in it
-    /// lost, between an owner's answer and this.
+    /// read asks. <paramref name="stamps"/>: the owners' known stamps from before the read, if this write completes the records of those
+    /// that reported a loss; otherwise null. It completes no other owner's record, which may have been damaged and lost a write since that
+    /// owner answered.
     /// </summary>
     public static WriteGathering Begin(
         CoordinationParts parts,

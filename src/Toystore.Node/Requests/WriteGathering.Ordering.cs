@@ -5,7 +5,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Decides a write that heeds holds. Besides W copies, it needs enough owners whose copies count (<see cref="PlainOrder"/>). A stand-in
+/// Decides a write that respects holds. Besides W copies, it needs enough owners whose copies count (<see cref="PlainOrder"/>). A stand-in
 /// knows no holds, so it is never one of these.
 /// </summary>
 internal sealed partial class WriteGathering
@@ -16,7 +16,7 @@ internal sealed partial class WriteGathering
     private OwnerSet _counted;
     private OwnerSet _unable; // owners whose failure would let the write fall back
 
-    /// <summary>The notices of a write that heeds holds; null for any other.</summary>
+    /// <summary>The notices of a write that respects holds; null for any other.</summary>
     public OrderedWrite? Ordered { get; init; }
 
     private OwnerSet Readable => OwnerSet.First(_cluster.Ring.Owners(_slot).Length);

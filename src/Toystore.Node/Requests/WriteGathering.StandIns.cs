@@ -7,7 +7,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Hands the shares of owners that do not take them to stand-ins, or keeps them for the owners.</summary>
+/// <summary>Sends the copy (share) meant for an unavailable owner to a stand-in, or keeps it as a hint.</summary>
 internal sealed partial class WriteGathering
 {
     // An owner cannot be reached: another member takes its share.

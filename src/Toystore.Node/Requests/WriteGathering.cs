@@ -130,7 +130,7 @@ internal sealed partial class WriteGathering : Gathering
         _ = SendAsync(owner, completes ? _request with { Completes = true, Stamp = stamp } : _request);
 
     /// <summary>
-    /// Sends the container to an owner that was asked before, and gave this answer (null for none), unless it has stored the container.
+    /// Resends the container to an owner, unless its earlier answer says that it is stored. The answer is null if there was none.
     /// </summary>
     public void SendAgain(int owner, PeerReply? answer)
     {
@@ -145,8 +145,8 @@ internal sealed partial class WriteGathering : Gathering
     }
 
     /// <summary>
-    /// Copies the stamps of the owners that did not believe that the container completes their record, because it may have been read
-    /// before they lost that. Returns false if there are none.
+    /// Copies the stamps of the owners that refused to complete their record, because the container may have been read before their loss.
+    /// Returns false if there are none.
     /// </summary>
     public bool CopyStamps(Dictionary<int, ulong> into)
     {
@@ -202,7 +202,7 @@ internal sealed partial class WriteGathering : Gathering
             };
             _isDecided = true;
 
-            // A write that goes on under a newer topology takes care of the key's owners there itself.
+            // A write that is retried under a newer topology deals with missed owners in that retry.
             _mayBeThere = writing.State != WriteState.NotDone && (state == WriteState.Done || !GoesOn || !_newer.IsThere);
             missed = _missed;
         }
@@ -330,7 +330,7 @@ internal sealed partial class WriteGathering : Gathering
 
         if (reply is PeerReply.StaleEpoch(var shown) && !_parts.Cluster.Now.HasReached(shown))
         {
-            // Learned even if the other owners are enough this time.
+            // Note the newer topology even if the other owners make a quorum this time.
             _parts.Cluster.HeardOf(node, shown);
         }
 
@@ -474,7 +474,7 @@ internal sealed partial class WriteGathering : Gathering
 /// <param name="Stored">The number of members known to hold the container.</param>
 /// <param name="StandIns">The number of stand-ins among them.</param>
 /// <param name="Higher">The highest live reading that a member holds and the container does not cover.</param>
-/// <param name="Refusal">The reason of the first owner whose store refused the container; Done if none did.</param>
+/// <param name="Refusal">The reason of the first refusal by an owner's store; Done if there was none.</param>
 /// <param name="Detail">The first problem, in words.</param>
 internal readonly record struct WriteResult(
     WriteState State,
@@ -488,7 +488,7 @@ internal readonly record struct WriteResult(
     /// <summary>The highest mark of the members that refused the container because of their mark; 0 if there are none.</summary>
     public HybridTime TooLow { get; init; }
 
-    /// <summary>True if W members hold a write that heeds holds, but too few of their copies count.</summary>
+    /// <summary>True if W members hold a write that respects holds, but too few of their copies count.</summary>
     public bool IsUnordered { get; init; }
 
     /// <summary>A newer topology than the one that the container was sent under, if a member has shown one.</summary>

@@ -34,10 +34,10 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
     /// <summary>The deadline of the outcome.</summary>
     public required Deadline Deadline { get; init; }
 
-    /// <summary>The test whether the collection in this node's memory has the write of a record already; null if none has.</summary>
+    /// <summary>Returns true if this node's cached collection already has a record's write; null if nothing is cached.</summary>
     public Predicate<Key>? IsKnown { get; init; }
 
-    /// <summary>The dot that each write has got last; <c>default</c> while it has none.</summary>
+    /// <summary>The latest dot of each write; <c>default</c> until it has one.</summary>
     public Dot[] Dots { get; } = new Dot[places.Length];
 
     /// <summary>Returns the set of one write that has to end by a deadline.</summary>
@@ -53,10 +53,10 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
 /// <summary>The receiver of the outcome of a <see cref="WriteSet"/>. Exactly one method is called, once, on any thread.</summary>
 internal interface ICommitListener
 {
-    /// <summary>Takes the outcome; null if nothing was stored because the slot has changed, or a record that was read.</summary>
+    /// <summary>Receives the outcome; null if nothing was stored because the slot, or a record that was read, has changed.</summary>
     void Committed(WriteOutcome? outcome);
 
-    /// <summary>Takes the exception of a bug, after which the outcome is unknown.</summary>
+    /// <summary>Receives an unexpected exception. The outcome is then unknown.</summary>
     void Failed(Exception problem);
 }
 

@@ -33,7 +33,7 @@ internal enum RouteKind : byte
 /// </summary>
 /// <param name="Kind">The kind of batch.</param>
 /// <param name="Lane">The owners, as <see cref="WorkWindow.LaneOf"/> gives them.</param>
-/// <param name="Leader">The first owner that can be reached, if the batch may be shared.</param>
+/// <param name="Leader">The slot's leader, if the batch may be shared.</param>
 /// <param name="IsBorrowed">True if the hub was last said to lead the slot.</param>
 internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Leader = default, bool IsBorrowed = false)
 {

@@ -333,7 +333,7 @@ internal sealed partial class SessionKeys(
         return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
     }
 
-    // The collection is copied, and deleted if it is still the same. Otherwise it is taken in one step and written once more, so that a
+    // The collection is copied, and deleted if it is still the same. Otherwise it is taken atomically and written once more, so that a
     // write which has come between is not lost.
     private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
     {

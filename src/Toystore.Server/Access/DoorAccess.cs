@@ -7,11 +7,11 @@ using Toystore.Node.Access;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Access control for a node's doors: says who a client is (docs/decisions/0012-who-may-use-a-node.md). Whoever has one of the node's
-/// tokens may do everything. Any other client is a user of the cluster, by its secret or its certificate.
+/// Authenticates the clients of a node's endpoints (docs/decisions/0012-who-may-use-a-node.md). A client with one of the node's tokens may
+/// do everything. Any other is identified as a user by its secret or its certificate.
 /// </summary>
 /// <param name="tokens">The tokens, as in <see cref="ToystoreServerOptions.Tokens"/>.</param>
-/// <param name="node">The users and the audit log; null if the doors stand in front of no node.</param>
+/// <param name="node">The users and the audit log; null if the endpoints are hosted without a node.</param>
 /// <param name="time">The clock.</param>
 internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node, TimeProvider time)
 {
@@ -25,22 +25,22 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
 
     private readonly byte[][] _tokens = [.. tokens.Select(Encoding.ASCII.GetBytes)];
 
-    /// <summary>True if clients need not say who they are until the cluster has a user. By default, if there is no token.</summary>
+    /// <summary>True if anonymous clients are allowed until the cluster has a user. Defaults to true if there is no token.</summary>
     public bool IsOpen { get; init; } = tokens.Count == 0;
 
-    /// <summary>The reason why nobody is let in while the cluster has no user, in sentences; null if somebody is.</summary>
+    /// <summary>The error message if all clients are refused until the cluster has a user; null otherwise.</summary>
     public string? ClosedWithoutUsers { get; init; }
 
-    /// <summary>True if the doors have an authority for clients, so that a certificate which gets through is valid.</summary>
+    /// <summary>True if a client CA is configured, so that any certificate that gets past TLS is valid.</summary>
     public bool TakesCertificates { get; init; }
 
-    /// <summary>True if clients that do not say who they are have to call the node by a name of its own machine.</summary>
+    /// <summary>True if anonymous clients must use a host name of the node's own machine.</summary>
     public bool ChecksHost { get; init; }
 
-    /// <summary>True if an application has decided who gets to the doors, so that every client may do everything.</summary>
+    /// <summary>True if the host application does its own authorization, so that every client may do everything.</summary>
     public bool TrustsAll { get; init; }
 
-    /// <summary>The users and the audit log; null if the doors stand in front of no node.</summary>
+    /// <summary>The users and the audit log; null if the endpoints are hosted without a node.</summary>
     public NodeAccess? Node => node;
 
     /// <summary>The users at this moment.</summary>
@@ -52,10 +52,10 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     /// <summary>The tokens.</summary>
     public IReadOnlyList<string> Tokens => tokens;
 
-    /// <summary>The last refusals at these doors.</summary>
+    /// <summary>The most recent refusals.</summary>
     public RefusalLog Refusals { get; } = new(time);
 
-    /// <summary>The notes of who uses a token at these doors.</summary>
+    /// <summary>The auditing of clients that use a token.</summary>
     public TokenNotes TokenNotes { get; } = new(node, time);
 
     /// <summary>True if a text could be a token: 16 to 256 visible characters of ASCII, none of them a comma or a semicolon.</summary>
@@ -76,7 +76,7 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
         return isOne;
     }
 
-    /// <summary>Returns the caller for a client that has named no secret. It may be a stranger.</summary>
+    /// <summary>Returns the caller for a client that has sent no secret. It may have no rights.</summary>
     public Caller Of(Origin origin, X509Certificate2? certificate) =>
         new(
             this,
@@ -130,19 +130,19 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
             }
         }
 
-        // A name that is nobody's may be a password in the wrong field.
+        // An unknown name is not logged, since it may be a password in the wrong field.
         Refuse(new AuditEntry(now.Section.Find(name)?.Name ?? "?", origin.Address, origin.Door, "auth", "refused"), "auth", "auth");
         return Starting();
     }
 
-    /// <summary>Returns the outcome for a client that is not let in: it may try again if nobody is, until the node has users.</summary>
+    /// <summary>Returns the outcome of a refused login. It says to retry later if the node admits nobody until it has users.</summary>
     public Login Starting() =>
         node is null || IsOpen || tokens.Count > 0 || TakesCertificates ? default
         : !Now.IsKnown ? Login.Later(Unlearned)
         : !Now.Section.IsEnforced && ClosedWithoutUsers is { } reason ? Login.Later(reason)
         : default;
 
-    /// <summary>Notes the refusal of a stranger, if it has shown a certificate.</summary>
+    /// <summary>Logs the refusal of an unauthenticated client, if it presented a certificate.</summary>
     public void RefuseCertificate(Caller stranger)
     {
         if (stranger.Identity is { IsProved: true, Session: null })
@@ -163,7 +163,7 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
         Refusals.Add(new Refusal(reason, context, what, entry.User), entry.Address);
     }
 
-    // A subject with several common names, or none, is no user's.
+    // A subject with several common names, or none, matches no user.
     private static string CommonNameOf(X509Certificate2 certificate) =>
         certificate
             .SubjectName.EnumerateRelativeDistinguishedNames()

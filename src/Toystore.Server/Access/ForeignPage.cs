@@ -3,9 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Detection of cross-site requests: those that a page of another site makes a browser send here, in the name of the person who looks at
-/// that page. Browsers name the origin of the page (<c>Origin</c>, RFC 6454) in all requests but those for links, images and the like,
-/// which change nothing.
+/// Detects cross-site requests, which another site's page makes a browser send on its user's behalf. Browsers send the page's <c>Origin</c>
+/// (RFC 6454) with all requests except those for links, images and the like, which change nothing.
 /// </summary>
 internal static class ForeignPage
 {

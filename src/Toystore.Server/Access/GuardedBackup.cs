@@ -4,8 +4,8 @@ using Toystore.Node;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Backups and restores as one caller may use them. They reach every key, so they need their right together with all keys. Each call asks
-/// anew, and fails with a <see cref="NotAllowedException"/>.
+/// Checks a caller's rights for backups and restores. Both touch every key, so they also need access to all keys. Every call is checked,
+/// and throws <see cref="NotAllowedException"/> if refused.
 /// </summary>
 internal sealed class GuardedBackup(BackupParts backup, Caller caller) : IClusterBackup
 {

@@ -7,10 +7,10 @@ using Toystore.Node.Access;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// The operators' interfaces as one caller may use them: the table of the rights that HTTP routes and the console's actions need. Each
-/// call asks anew, and fails with a <see cref="NotAllowedException"/>. Changes are in the audit log before they are made.
+/// Checks a caller's rights for the operator interfaces, on behalf of HTTP routes and the console. Every call is checked, and throws
+/// <see cref="NotAllowedException"/> if refused. Changes are written to the audit log before they are made.
 /// </summary>
-/// <param name="cluster">The interfaces. A method of one that is missing must not be called.</param>
+/// <param name="cluster">The wrapped interfaces. Do not call the methods of one that is null.</param>
 /// <param name="caller">The caller.</param>
 internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
     : IClusterView,
@@ -224,7 +224,7 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
     }
 }
 
-/// <summary>The operators' interfaces that an application has. All but the first are null if it has not.</summary>
+/// <summary>The operator interfaces that an application has registered. All but the first may be null.</summary>
 internal sealed record ClusterServices(
     IClusterView View,
     IClusterKeys? Keys,
@@ -235,7 +235,7 @@ internal sealed record ClusterServices(
     ToystoreNode? Node
 )
 {
-    /// <summary>Finds them among the services of an application.</summary>
+    /// <summary>Resolves the interfaces from an application's services.</summary>
     public static ClusterServices Of(IServiceProvider services) =>
         new(
             services.GetRequiredService<IClusterView>(),

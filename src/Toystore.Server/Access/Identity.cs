@@ -5,10 +5,10 @@ using Toystore.Node.Access;
 
 namespace Toystore.Server.Access;
 
-/// <summary>The proof that a client has given of who it is. What that is worth depends on the users of the moment.</summary>
+/// <summary>The credentials that a client has presented. The rights that they grant depend on the current users.</summary>
 internal sealed record Identity
 {
-    /// <summary>The identity of a client that has proved nothing.</summary>
+    /// <summary>The identity of an unauthenticated client.</summary>
     public static readonly Identity Anonymous = new(Proof.None, User.Default);
 
     /// <summary>The identity of a client that has a node's token.</summary>
@@ -61,9 +61,9 @@ internal sealed record Identity
     /// <summary>Returns the identity of a script's user, whom the client's node has checked; null stands for all rights.</summary>
     public static Identity OfScript(string? user) => user is null ? Trusted : new(Proof.Script, user);
 
-    /// <summary>Returns the client's name and rights under some users; no rights if it is a stranger.</summary>
+    /// <summary>Returns the client's name and rights, given the users. The rights are null if it is not admitted.</summary>
     /// <param name="state">The users.</param>
-    /// <param name="isOpen">True if clients need not say who they are until there is a user.</param>
+    /// <param name="isOpen">True if anonymous clients are allowed until there is a user.</param>
     public (string Name, Permit? Permit) Under(AccessState state, bool isOpen)
     {
         var section = state.Section;
@@ -98,7 +98,7 @@ internal sealed record Identity
     }
 }
 
-/// <summary>The place from which a client comes.</summary>
+/// <summary>A client's address and protocol.</summary>
 /// <param name="Door"><c>redis</c>, <c>http</c> or <c>console</c>.</param>
 /// <param name="Host">The address of its machine; null if that is not known.</param>
 /// <param name="Port">Its port.</param>

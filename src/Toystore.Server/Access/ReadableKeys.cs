@@ -6,9 +6,9 @@ using Toystore.Storage;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Listings of the keys that a caller may read. Nothing in a page depends on hidden keys: it is filled until it is full or the keys end,
-/// and goes on after the last key that it shows. A cursor that hid the last key looked at would not do, since an empty page with such a
-/// cursor says that there are keys with a prefix, letter by letter.
+/// Lists the keys that a caller may read. A page reveals nothing about hidden keys: it is filled completely unless the keys run out, and
+/// its cursor is the last key shown. An opaque cursor would not be enough, since empty pages would let a client discover hidden keys letter
+/// by letter.
 /// </summary>
 internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
 {
@@ -69,8 +69,8 @@ internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider 
         DatabaseCount Shown(DatabaseCount count, int database) => permit.ShownWhole.Has(database) ? count : new(database, 0, 0, 0);
     }
 
-    // Lists each prefix that the patterns have, and merges the pages as far as all of them reach. Folders depend on the prefix of their
-    // listing, so with a delimiter that stays as it is.
+    // Lists the prefix of each key pattern, and merges the pages up to the last key that all of them cover. With a delimiter the requested
+    // prefix is kept, because folders depend on it.
     private async ValueTask<ListOutcome> ListAsync(ListOptions options)
     {
         var prefixes = permit.ShownWithin(options.Prefix);

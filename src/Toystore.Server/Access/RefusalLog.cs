@@ -1,7 +1,7 @@
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// The last 128 refusals at a node's doors, for <c>ACL LOG</c>. Equal ones within a minute are one entry. Safe to call from any thread.
+/// The last 128 refusals at a node's endpoints, for <c>ACL LOG</c>. Equal ones within a minute are one entry. Safe to call from any thread.
 /// </summary>
 internal sealed class RefusalLog(TimeProvider time)
 {
@@ -43,7 +43,7 @@ internal sealed class RefusalLog(TimeProvider time)
         }
     }
 
-    /// <summary>A refusal, how often it has happened, when it did first, and when and where it did last.</summary>
+    /// <summary>A refusal with its count, its first and last times, and the last client address.</summary>
     public sealed record Entry(long Id, Refusal Refusal, long Count, DateTimeOffset FirstAt, DateTimeOffset At, string Address);
 }
 

@@ -2,7 +2,7 @@ using Toystore.Core.Access;
 
 namespace Toystore.Server.Access;
 
-/// <summary>Cancels a call that waits as soon as its caller loses the right to it.</summary>
+/// <summary>Cancels a blocking call as soon as its caller loses the right to make it.</summary>
 internal sealed class RightLease : IDisposable
 {
     private readonly CancellationTokenSource _ending = new(); // not disposed, since a change of users may be under way
@@ -10,7 +10,7 @@ internal sealed class RightLease : IDisposable
     private readonly Caller _caller;
     private readonly Func<Permit, bool> _allows;
 
-    /// <summary>Begins to follow the changes of users.</summary>
+    /// <summary>Starts watching for changes to users.</summary>
     public RightLease(Caller caller, Func<Permit, bool> allows, CancellationToken cancellationToken)
     {
         (_caller, _allows) = (caller, allows);

@@ -3,8 +3,8 @@ using Toystore.Node.Access;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// Writes to the audit log who uses a node's token once there are users: a line an hour for each address and door. Operators go by these
-/// lines when they remove the token, so connections and pages that stay open count, too. Safe to call from any thread.
+/// Audits the use of a node's token once there are users, with one line an hour for each address and protocol. Operators check these lines
+/// before they remove the token, so connections and pages that stay open count, too. Safe to call from any thread.
 /// </summary>
 internal sealed class TokenNotes(NodeAccess? node, TimeProvider time)
 {

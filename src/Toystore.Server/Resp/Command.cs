@@ -54,7 +54,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// </summary>
     public ServerRole? Selects { get; init; }
 
-    /// <summary>The command that the first owner of the keys runs for this one; null for a command of the door alone.</summary>
+    /// <summary>The command that the keys' leader runs for this one; null if the endpoint handles it alone.</summary>
     public StoreCommand? Store { get; init; }
 
     /// <summary>

@@ -59,9 +59,9 @@ internal sealed partial class RespConnection
         _unfinishedBytes = bytes;
     }
 
-    // Returns the length of what a request has the first owner write. It is 0 for a request that may wait for elements, and for a
-    // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile. A short request that
-    // pads a string counts with the length of that string.
+    // Returns the number of bytes that a request asks the leader to write. It is 0 for a request that may wait for elements, and for a
+    // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile. A short request that pads a
+    // string counts with the length of that string.
     private long BytesToWrite(Command? command, RespRequest request) =>
         command?.Store?.PadsTo?.Invoke(request) is { } padded && !ValueRoom.IsSmall(padded) && IsNewlyPadded(request) ? padded
         : command is not { Writes: true, Store: null or { WaitsFor: null } } || !IsJob(command) ? 0

@@ -266,7 +266,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         return Find(target, name);
     }
 
-    // A write that is no step may have been acknowledged by stand-ins, so the disks say who has it. Its round is among those that were
+    // A write that is not atomic may have been acknowledged by stand-ins, so the disks say who has it. Its round is among those that were
     // stored while it ran, and all of these count.
     private int HoldersOf(CommandOp command)
     {

@@ -93,7 +93,7 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>True if its reply said that it had no quorum.</summary>
     public bool MayBeStale { get; set; }
 
-    /// <summary>True if it is a step, which strict quorums read and write.</summary>
+    /// <summary>True for an atomic operation, which reads and writes with strict quorums.</summary>
     public bool IsAtomic => kind is CommandKind.Pop or CommandKind.Move or CommandKind.Increment or CommandKind.WatchedIncrement;
 
     /// <summary>False if its client was told that nothing was done.</summary>

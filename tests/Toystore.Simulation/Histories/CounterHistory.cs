@@ -90,7 +90,8 @@ internal sealed class CounterHistory(IClusterUnderTest cluster, History history)
         );
         return version;
 
-        // A SET that gets a second dot is a reset again. A step that builds on it is none, and has more amounts unless it adds nothing.
+        // A SET that gets a second dot is a reset again. An atomic operation that builds on it is not, and has more amounts unless it adds
+        // nothing.
         Predicate<CounterVersion> IsFollowedWith(CountOp set) =>
             earlier => earlier.Has(SharedCounter.BitOf(set)) && (earlier.InValue != inValue || set.Told == Told.Done);
     }

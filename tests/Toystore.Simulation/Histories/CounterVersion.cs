@@ -6,13 +6,13 @@ namespace Toystore.Simulation.Histories;
 /// <param name="Stored">The version.</param>
 /// <param name="At">The reading of the write that left its value.</param>
 /// <param name="InValue">The amounts in its value.</param>
-/// <param name="Beside">The amounts in its shares that no step has taken in.</param>
+/// <param name="Beside">The amounts in its shares that no atomic operation has taken in.</param>
 internal sealed record CounterVersion(StoredVersion Stored, HybridTime At, ulong InValue, ulong Beside)
 {
     /// <summary>True if its writer has made the value, and has not merely put a share beside it.</summary>
     public bool MakesValue => !IsShare;
 
-    /// <summary>True if it has a share with increments that no step has taken in, if only of 0.</summary>
+    /// <summary>True if it has a share with increments that no atomic operation has taken in, if only of 0.</summary>
     public required bool IsShare { get; init; }
 
     /// <summary>True if a SET or a delete has written it.</summary>

@@ -3,7 +3,7 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
-/// Mistakes in carrying out plain requests as one step. They are hunted where clients send requests together, or single writes try a batch.
+/// Bugs in batches of plain requests. They are hunted where clients send requests together, or single writes try a batch.
 /// </summary>
 internal static class BatchMutations
 {

@@ -11,7 +11,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Once everything works again, the owners of a collection come to hold the same with nobody reading, and then every node gives the same
-/// answer about it: also when that has to come from the disks, and not from what the first owner has in memory.
+/// answer about it: also when that has to come from the disks, and not from what the leader has in memory.
 /// </summary>
 internal sealed class CollectionsAgree(IClusterUnderTest cluster, History history, CommandHistory commands, ItemExpectations expectations)
     : IOracle

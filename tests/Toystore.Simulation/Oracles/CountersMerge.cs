@@ -10,8 +10,8 @@ namespace Toystore.Simulation.Oracles;
 /// <summary>
 /// Counters that merge (docs/redis/collections.md). No answer ever has an amount twice, or one that was refused. In the end all nodes say
 /// the same, with every acknowledged amount that nothing has ended, and with none that a SET, a delete or an expiry has. That stays so
-/// while the floors rise, until a step leaves a plain value. Between values that were made without each other in view the last write
-/// decides, and the oracle accepts what that loses or keeps.
+/// while the floors rise, until an atomic operation leaves a plain value. Between values that were made without each other in view the last
+/// write decides, and the oracle accepts what that loses or keeps.
 /// </summary>
 internal sealed class CountersMerge(IClusterUnderTest cluster, History history, CounterHistory counters) : IOracle
 {

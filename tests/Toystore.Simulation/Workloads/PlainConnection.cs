@@ -7,8 +7,8 @@ using Toystore.Simulation.Scheduling;
 namespace Toystore.Simulation.Workloads;
 
 /// <summary>
-/// The connection of a client that sends plain reads and writes together, as the Redis door serves it: what the node takes is carried out
-/// as one step (<see cref="RequestBatch"/>), and all else as single requests. The last write wins.
+/// The connection of a client that sends plain reads and writes together, as the Redis endpoint serves it: what the node takes is carried
+/// out as one batch (<see cref="RequestBatch"/>), and all else as single requests. The last write wins.
 /// </summary>
 internal sealed class PlainConnection(History history, TimeSpan patience)
 {

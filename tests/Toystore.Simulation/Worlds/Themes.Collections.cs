@@ -106,7 +106,7 @@ internal static partial class Themes
         };
     }
 
-    // The first owner comes and goes, or only seems to, so that others run its commands and it has missed these.
+    // The leader comes and goes, or seems to, so that it misses commands that other nodes run in its place.
     private static Shape Deciders(Shape shape, Chance chance) =>
         Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (3, 2, 2), (3, 1, 1), (5, 3, 3)]) with
         {

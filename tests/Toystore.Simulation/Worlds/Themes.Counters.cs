@@ -64,7 +64,7 @@ internal static partial class Themes
             }
             : some;
 
-    // Each partition begins before the one before it has healed, so that shares spread and no step takes them in.
+    // Each partition begins before the one before it has healed, so that shares spread and no atomic operation takes them in.
     private static Shape ShiftingSides(Shape shape, Chance chance) =>
         Sides(shape, chance) with
         {

@@ -75,7 +75,7 @@ public sealed class SeedTests
     public void A_sole_owner_that_loses_power_keeps_its_accounts_with_fsync() =>
         AssertPasses(25_003_484, reaches: ["KilledAlone", "loses power"], faults: [1]);
 
-    // A campaign is worth something only if all of it happens.
+    // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]
     public void In_twelve_seeds_writes_end_in_every_way_and_reads_find_something_or_fail()

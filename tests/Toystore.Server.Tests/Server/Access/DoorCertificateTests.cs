@@ -13,7 +13,7 @@ using Toystore.Server.Access;
 
 namespace Toystore.Tests.Server.Access;
 
-/// <summary>Which clients get through the handshake of a door, and whether their certificate counts. A real server on loopback.</summary>
+/// <summary>Client certificates in the TLS handshake, against a real server on loopback.</summary>
 public sealed class DoorCertificateTests : IDisposable
 {
     private const string NotIssued = "was not issued by an authority in --client-ca";
@@ -179,7 +179,7 @@ public sealed class DoorCertificateTests : IDisposable
     private async Task RefusedAsync(WebApplication server, string certificate, string reason) =>
         Assert.Contains($"refuses the client certificate: it {reason}", await AskAsync(server, certificate), StringComparison.Ordinal);
 
-    // Whom the server takes the client for.
+    // Returns the certificate subject that the server sees, or "nobody".
     private async Task<string> AskAsync(WebApplication server, string? clientCertificate)
     {
         using var handler = new SocketsHttpHandler();

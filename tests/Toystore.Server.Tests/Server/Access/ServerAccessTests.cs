@@ -6,7 +6,7 @@ using Endpoint = Toystore.Core.Placement.Endpoint;
 
 namespace Toystore.Tests.Server.Access;
 
-/// <summary>Every page of a server, asked through the whole pipeline of the server, which need not listen for that.</summary>
+/// <summary>Requests every page through the server's whole HTTP pipeline, without a socket.</summary>
 public sealed class ServerAccessTests
 {
     private const string Token = "0123456789abcdef";

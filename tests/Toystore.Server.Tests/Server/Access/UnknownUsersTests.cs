@@ -14,7 +14,9 @@ using Endpoint = Toystore.Core.Placement.Endpoint;
 
 namespace Toystore.Tests.Server.Access;
 
-/// <summary>Founding members on empty disks, which have yet to learn the users. Their pipelines are asked; no door listens.</summary>
+/// <summary>
+/// Founding members on empty disks, which have yet to learn the users. Requests go straight to the HTTP pipeline, without a socket.
+/// </summary>
 public sealed class UnknownUsersTests
 {
     private static readonly string Shop = $"shop:{GuardedServer.Secret}";
@@ -59,7 +61,7 @@ public sealed class UnknownUsersTests
         Assert.Equal((401, 200), ((await AskAsync(server, null)).Status, (await AskAsync(server, Shop)).Status));
     }
 
-    // Starts all that the application would, but for the web server.
+    // Starts all hosted services except the web server.
     private static async Task StartAsync(WebApplication server)
     {
         foreach (

@@ -1,6 +1,6 @@
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Pipelines with commands that run at the first owner of their keys.</summary>
+/// <summary>Pipelines with commands that run at the leader of their keys.</summary>
 public sealed class CollectionPipelineTests : SingleNodeTests
 {
     [Fact]

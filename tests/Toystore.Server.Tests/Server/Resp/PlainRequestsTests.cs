@@ -6,7 +6,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Plain requests that arrive together, at a node with the only copy of all keys: it carries them out as one step.</summary>
+/// <summary>Plain requests that arrive together, at a node with the only copy of all keys: it runs them as one batch.</summary>
 [Integration]
 public sealed class PlainRequestsTests : IAsyncLifetime
 {

@@ -4,7 +4,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Steps and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
+/// <summary>Atomic operations and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
 public sealed class SlotQueueTests : IAsyncLifetime
 {
     private const int Steps = 20;
@@ -150,8 +150,7 @@ public sealed class SlotQueueTests : IAsyncLifetime
 
     private int WritesOf(string key) => _store.Asked.ToArray().Count(asked => Has(asked.Batch, key));
 
-    // Has a step of the second client wait for one of the first.
-    // No write ends before the disk has been given this key.
+    // Makes an atomic operation of the second client wait for one of the first. No write ends before the disk has been given this key.
     private async Task SendWhileHeldAsync(RespClient client, string requests, string until)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

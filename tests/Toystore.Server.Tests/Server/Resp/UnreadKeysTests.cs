@@ -26,7 +26,7 @@ public sealed class UnreadKeysTests : IAsyncLifetime
         await RedisServer.UntilAsync("the nodes have started", async () => await client.AskAsync("SET first 1") == "+OK");
         _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(tag => !_nodes[0].MayOwn(tag));
 
-        // Steps reach both owners, and no stand-in.
+        // Atomic operations reach both owners, and no stand-in.
         await RedisServer.UntilAsync("both owners have the keys", async () =>
             (await client.AskAsync($"HINCRBY {_tag}hash field 1"))[0] == ':' && (await client.AskAsync($"INCR {_tag}string"))[0] == ':'
         );

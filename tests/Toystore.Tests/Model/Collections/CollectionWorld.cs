@@ -194,7 +194,7 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
         Demand(Stored(owner).SequenceEqual(before), "!a sweep changes what shows");
     }
 
-    // CollectionTidier: has the first owner write the head anew, or else purges (rule 7).
+    // CollectionTidier: has the leader write the head anew, or else purges (rule 7).
     private void Tidy(Member owner)
     {
         owner.Floor = _floor;

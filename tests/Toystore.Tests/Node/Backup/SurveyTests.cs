@@ -286,7 +286,7 @@ public sealed class SurveyTests
     private static (int[] Owners, int[] Others) MembersOf(TestCluster cluster) =>
         (cluster.OwnersOf(Cart), [.. Enumerable.Range(0, cluster.Nodes.Count).Except(cluster.OwnersOf(Cart))]);
 
-    // Afterwards the first owner can ask the stand-ins, and these can deliver nothing.
+    // Afterwards the leader can ask the stand-ins, and these can deliver nothing.
     private static async Task<(int[] Owners, int[] Others)> WriteToStandInsAsync(TestCluster cluster, Func<int, Task> write)
     {
         var (owners, others) = MembersOf(cluster);

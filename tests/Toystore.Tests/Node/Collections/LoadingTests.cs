@@ -9,7 +9,7 @@ using static Toystore.Tests.Node.Collections.ThreeOwners;
 
 namespace Toystore.Tests.Node.Collections;
 
-/// <summary>How a first owner brings a collection into memory whole, after it has missed or lost records.</summary>
+/// <summary>How a leader brings a collection into memory whole, after it has missed or lost records.</summary>
 public sealed class LoadingTests
 {
     [Fact]
@@ -177,7 +177,7 @@ public sealed class LoadingTests
             }
         );
 
-    // The first owner has the set in memory, and misses its second member.
+    // The leader has the set in memory, and misses its second member.
     private static async Task MissAsync(TestCluster cluster, int[] owners)
     {
         await cluster.AskAsync(0, "sadd {t} a");

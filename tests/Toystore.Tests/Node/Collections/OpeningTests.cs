@@ -133,7 +133,7 @@ public sealed class OpeningTests
     private static Task<string[]> CountsAsync(TestCluster cluster, Key[] keys) =>
         Task.WhenAll(Array.ConvertAll(keys, key => cluster.AskAsync(0, $"scard {key}")));
 
-    // The keys hold sets of one member, and node 0 is their first owner.
+    // The keys hold sets of one member, and node 0 is their leader.
     private static void Run(Func<TestCluster, Key[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
 
     private static void RunAt(int level, Func<TestCluster, Key[], Task> scenario) =>

@@ -3,7 +3,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Copies;
 
-/// <summary>What a node notes on its disk about what the disk may lack.</summary>
+/// <summary>The record with which a node detects that its disk may have lost writes.</summary>
 public sealed class DiskLifeTests
 {
     [Fact]

@@ -265,7 +265,7 @@ public sealed class HintStoreTests
             Assert.True(HintFormat.Decode(StoreKey.Hint(One, K), (await world.HintsAsync()).Single().Bytes)!.Counts);
         });
 
-    // Or the next dot of the same actor would claim to have seen the one that is kept for somebody else (docs/protocols/moves.md, rule 22).
+    // Otherwise the actor's next dot would cover the one in the other owner's hint (docs/protocols/moves.md, rule 22).
     [Fact]
     public void A_write_in_the_place_of_another_first_owner_is_on_top_of_what_was_written_in_the_place_of_the_one_before() =>
         Run(async world =>
@@ -276,7 +276,7 @@ public sealed class HintStoreTests
             Assert.Equal(["a", "b"], Texts(second.Result));
         });
 
-    // It has said that it holds nothing for anybody, and goes as soon as the others believe it.
+    // The member has reported that it holds no hints, and may be removed at any moment.
     [Fact]
     public void Who_is_leaving_and_owns_nothing_keeps_nothing_for_others() =>
         Run(async world =>
@@ -322,7 +322,7 @@ public sealed class HintStoreTests
             Assert.Equal(["a", "b"], Texts(owner.Merge(second.Result)));
         });
 
-    // Else the actor that stands in would be forgotten, and go on after its dots have been passed on.
+    // Otherwise the node would forget which actor it stood in with, and reuse it after delivering its dots.
     [Fact]
     public void A_write_of_another_node_that_is_sent_again_does_not_change_who_stands_in() =>
         Run(async world =>
@@ -377,7 +377,7 @@ public sealed class HintStoreTests
     private static Sibling Sibling(ulong node, int reading, string text) =>
         new(new Dot(new ActorId(new NodeId(node), 1), new HybridTime((ulong)reading)), Encoding.UTF8.GetBytes(text));
 
-    // Each by an actor of its own.
+    // Each container gets its own actor.
     private static Container Single(string text) => Container.Empty.Put(Sibling((ulong)Interlocked.Increment(ref _next), 5, text), default);
 
     private static ClientWrite Put(string text, VersionVector seen = default) =>

@@ -70,7 +70,7 @@ public sealed class KnownSlotsMovesTests
             Assert.All(new Ring(Without).SlotsOf(Moving.Id(2)).ToArray(), slot => Assert.Equal(before.Contains(slot), known.Knows(slot)));
         });
 
-    // All that it had, and it is a member still.
+    // Returns the topology in which the leaving member has given away all its slots, but is still a member.
     private static Topology GivenAway(Topology topology)
     {
         while (topology.Step(topology.AllDone() with { Emptied = new HashSet<NodeId>() }) is { } next)

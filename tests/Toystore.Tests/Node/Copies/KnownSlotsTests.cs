@@ -10,7 +10,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Copies;
 
-/// <summary>Three owners, W = 2; this is the first.</summary>
+/// <summary>The node under test is one of three owners, with W = 2.</summary>
 public sealed class KnownSlotsTests
 {
     private static readonly Key K = "k";
@@ -57,7 +57,7 @@ public sealed class KnownSlotsTests
             return Task.CompletedTask;
         });
 
-    // Nobody has anything of the key: nothing is ever put in its place.
+    // No owner has the key, so the lost record is never replaced.
     [Fact]
     public void A_lost_record_that_is_met_again_and_again_is_lost_once() =>
         Run(async known =>

@@ -11,7 +11,7 @@ public sealed class RangeReaderTests
 {
     private const int Slots = 4;
 
-    // Whatever was read before, and however much of it comes with a page.
+    // The result must not depend on earlier reads or on the page size.
     [Fact]
     public void Any_ranges_in_any_order_bring_what_a_scan_of_each_alone_would_bring() =>
         Gen.Select(Gen.Int[0, Slots - 1], Gen.ULong, Gen.ULong, Gen.Int[0, Slots], Gen.Int[1, 3000])

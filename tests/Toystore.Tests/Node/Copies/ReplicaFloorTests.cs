@@ -12,7 +12,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Copies;
 
-/// <summary>What a replica makes of the floors of its slots, and what it tells the trees.</summary>
+/// <summary>How a replica applies the floors of its slots, and updates their trees.</summary>
 public sealed class ReplicaFloorTests
 {
     private static readonly Key K = "k";
@@ -53,7 +53,7 @@ public sealed class ReplicaFloorTests
             Assert.Equal([new Dot(B, new HybridTime(20))], held.Context.Entries.ToArray());
         });
 
-    // A floor that rises while the disk is asked rests on writes that the answer may not show.
+    // A floor that rises during a disk read may cover writes that the read did not see.
     [Fact]
     public void A_read_does_not_claim_a_floor_that_rose_after_it_began() =>
         Run(async world =>

@@ -328,7 +328,7 @@ public sealed class ReplicaTests
             }
         );
 
-    // A log that was opened on a read-only disk may hold what was never synced; what a broken one holds nobody knows.
+    // A log opened on a read-only disk may hold unsynced writes, and the content of a failed one is unknown.
     [Theory]
     [InlineData(StoreWrite.ReadOnly)]
     [InlineData(StoreWrite.Failed)]
@@ -519,7 +519,7 @@ public sealed class ReplicaTests
                 Assert.Equal((true, 1), LastValue(replica, K));
                 Assert.Equal((true, -1), LastValue(replica, "nothing"));
 
-                // The disk of an owner of three that is new.
+                // One of three owners, with a new disk.
                 var members = Enumerable.Range(1, 3).Select(i => new Member(new NodeId((ulong)i), new Endpoint("127.0.0.1", 1000 + i)));
                 var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), [.. members], new Quorums(3, 2, 2), []);
                 var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), time, new FakeLogger());
@@ -544,7 +544,7 @@ public sealed class ReplicaTests
         return (isRead, value is { } range ? buffer[range].Length : -1);
     }
 
-    // Were it a new actor at each write, the context of a key that nobody can give back would grow without end.
+    // With a new actor for each write, the context of a key that cannot be repaired would grow without limit.
     [Fact]
     public void A_key_that_is_not_known_costs_one_actor_and_not_one_per_write() =>
         Run(

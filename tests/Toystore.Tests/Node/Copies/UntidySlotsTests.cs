@@ -4,7 +4,7 @@ using Toystore.Node.Copies;
 
 namespace Toystore.Tests.Node.Copies;
 
-/// <summary>The notes of what a slot has to sweep.</summary>
+/// <summary>Tracking the parts of a slot that need a sweep.</summary>
 public sealed class UntidySlotsTests
 {
     private static readonly Slot Noted = new(7);

@@ -11,8 +11,8 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Copies;
 
 /// <summary>
-/// Who kept something for the owners of a slot, and owns it now, writes on top of both. Found by real processes that joined and left under
-/// load: their trees differed for good.
+/// A node that kept hints for a slot and now owns it writes on top of both the hint and its own copy. If the tree update confuses the two,
+/// the owners' trees differ permanently.
 /// </summary>
 public sealed class WritesOverKeptHintsTests
 {

@@ -12,7 +12,7 @@ public sealed class BareHeadsTests
 
     public BareHeadsTests() => _heads = new BareHeads(key => _found.Add(key.ToString()));
 
-    // A head that is reported has its collection loaded at the first owner, so whole ones must not be.
+    // A head that is reported has its collection loaded at the leader, so whole ones must not be.
     [Fact]
     public void Only_heads_without_elements_are_found_whichever_comes_first_in_a_slot()
     {

@@ -59,7 +59,7 @@ public sealed class SteeringWorldTests
             Assert.True(!losesPower || lost > 0, "Without a word from the dead machine somebody has to wait in vain.");
         });
 
-    // A node listens before it can do anything. What one owner has to do as a step goes to the next one until then.
+    // A node listens before it is ready. Until then, its atomic operations go to the next owner.
     [Fact]
     public void Steps_go_on_while_a_node_is_stopped_and_started_again() =>
         Run(async world =>

@@ -5,8 +5,8 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>
-/// What a request allocates at all three nodes together, and what the wires and disks take that are imagined here. A tenth more than the
-/// most that it is fails: how much the runtime optimizes away depends a little on what ran before.
+/// A request's allocations on all three nodes, including the simulated network and disks. The limits are 10% above the highest measurement,
+/// because the runtime's optimizations depend a little on what ran before.
 /// </summary>
 public sealed class AllocationTests
 {

@@ -131,7 +131,7 @@ public sealed class ConditionalTests
             Assert.Single(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.CoordinateWrite);
         });
 
-    // Another owner might read without the first owner's write still on its way, and then two have won.
+    // Another owner could miss the leader's write in flight, and then both writes would win.
     [Fact]
     public void When_the_first_owner_cannot_hear_the_others_in_time_nobody_else_is_asked() => TestCluster.Run(Five, async cluster =>
         {

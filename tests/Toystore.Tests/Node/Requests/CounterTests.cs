@@ -8,8 +8,8 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>
-/// Many count at the same key while things go wrong: it ends at no less than was acknowledged, and at no more than that and what nobody
-/// knows the end of.
+/// Concurrent increments of one key under faults. The total must include every acknowledged increment, and may include those with an
+/// unknown outcome.
 /// </summary>
 public sealed class CounterTests
 {

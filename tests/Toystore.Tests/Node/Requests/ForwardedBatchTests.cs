@@ -6,7 +6,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Plain requests that a node carries out as one step, of keys that it does not own: five nodes, three copies.</summary>
+/// <summary>Batches of plain requests for keys that the node does not own: five nodes, N = 3.</summary>
 public sealed class ForwardedBatchTests
 {
     private static readonly ClusterShape Five = new(Members: 5);
@@ -85,7 +85,7 @@ public sealed class ForwardedBatchTests
         return [.. keys.Select((_, write) => batch.OutcomeOf(write))];
     }
 
-    // Null for each that has to be read in another way.
+    // Returns null for each key that must be read outside the batch.
     private static async Task<List<string?>> ReadAsync(TestCluster cluster, List<Key> keys)
     {
         var batch = cluster.Nodes[0].Engine.BatchAfter(null);

@@ -109,7 +109,7 @@ public sealed class FullDiskTests
     // With the last two, the only owner with room has to compare its elements with those of the others.
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 10), 31, 144];
 
-    // A disk near its reserve is full and has room in turns. It finds that out when it refuses a write, in the middle of a round.
+    // A disk near its reserve flips between full and writable. It finds that out when it refuses a write, in the middle of a round.
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_list_can_be_drained_in_whatever_way_the_disks_of_its_owners_have_filled(int seed) =>

@@ -19,7 +19,7 @@ public sealed class HandoverTests
             Assert.IsType<WriteOutcome.Done>(answer.Result)
         );
 
-    // Null is no failure: the Redis door writes such a key by itself.
+    // Null is not a failure: the Redis endpoint retries such a write outside the batch.
     [Fact]
     public void No_write_of_a_batch_fails_and_those_that_the_node_refuses_are_left_undone() =>
         Assert.Equal(
@@ -27,7 +27,8 @@ public sealed class HandoverTests
             RunBatches(SyncMicroseconds).Select(static outcome => outcome?.GetType().Name).Distinct().Order()
         );
 
-    // Only then do batches outlast the node's farewell, unless it waits for them. Some writes time out on such disks in any case.
+    // Only on slow disks would batches outlast a node that stopped without waiting for them. Some writes time out on such disks in any
+    // case.
     [Fact]
     public void No_batch_is_cut_off_where_the_disks_are_slow() =>
         Assert.DoesNotContain(RunBatches(syncMicroseconds: 50_000), static outcome =>

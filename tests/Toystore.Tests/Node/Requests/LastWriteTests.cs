@@ -44,8 +44,8 @@ public sealed class LastWriteTests
             Assert.Equal("b", await cluster.ReadAsync(0, "lww:k"));
         });
 
-    // Hand-worked: in the same millisecond both coordinators read (t, 0) from clocks that have not heard of each other; the order of the
-    // dots is then that of the actors, and for one of the two node orders wrong.
+    // Both coordinators read (t, 0) in the same millisecond. The actors would then break the tie, which is wrong for one of the two node
+    // orders.
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 0)]
@@ -144,8 +144,8 @@ public sealed class LastWriteTests
             Assert.Equal("second", await cluster.ReadAsync(0, "lww:k", r: 3));
         });
 
-    // The second write was acknowledged by owners of which only the retry's coordinator is there now: it alone can tell that the first one
-    // must be minted anew.
+    // Of the owners that acknowledged the second write, only the retry's coordinator is reachable. It alone can tell that the first write
+    // needs a new dot.
     [Fact]
     public void A_retried_write_that_is_here_and_was_outdone_meanwhile_is_minted_anew() =>
         TestCluster.RunBothWays(async cluster =>
@@ -167,8 +167,8 @@ public sealed class LastWriteTests
             }
         });
 
-    // b is with two owners, and one of them is slow to say so; a client reads b and writes a, which is done; only then does b reach the
-    // third owner, which has a.
+    // Two owners store b, and one is slow to acknowledge it. A client reads b and overwrites it with a. Only then does b reach the third
+    // owner, which has a.
     [Fact]
     public void A_write_that_was_read_is_not_brought_above_the_one_that_replaced_it() =>
         TestCluster.RunBothWays(async cluster =>
@@ -190,8 +190,8 @@ public sealed class LastWriteTests
             }
         });
 
-    // No owner says beforehand what it holds. The first round was stored by W owners; when the second round (above the higher dot) ends in
-    // nothing, the write is still there.
+    // No owner answers the question for the last dot. W owners store the first try, so the write exists even if the retry with a higher dot
+    // fails.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -220,7 +220,7 @@ public sealed class LastWriteTests
         return key;
     }
 
-    // How many milliseconds a store takes to its owner, and its answer back.
+    // Delays store requests and their replies, in milliseconds.
     private static void SlowStores(Link link, int there, int back)
     {
         var delays = new Queue<int>();

@@ -250,8 +250,7 @@ public sealed class ListingTests
             );
         });
 
-    // Of each key the last write is at one owner alone: whoever asks all five must find it, although the listing owner's own record is
-    // lost.
+    // Each key's last write is on one owner only. A listing with R = 5 must find it, even though the listing node's own record is corrupt.
     [Fact]
     public void A_corrupt_record_is_asked_for_at_as_many_owners_as_the_listing_asks() =>
         TestCluster.Run(new ClusterShape(5, N: 5, R: 3, W: 3), async cluster =>

@@ -8,7 +8,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Writes that an owner misses faster than they should become hints.</summary>
+/// <summary>Buffering of missed writes that arrive too fast to store a hint for each.</summary>
 public sealed class MissedSharesTests
 {
     private const int Prompt = 1000;

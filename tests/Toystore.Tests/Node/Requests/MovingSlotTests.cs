@@ -202,8 +202,7 @@ public sealed class MovingSlotTests
             Assert.IsType<WriteOutcome.Unknown>(await old);
         });
 
-    // Between its reading and its writing the others learn of another document, by which the same owner decides on conditional writes, or
-    // another one.
+    // Between the update's read and its write, the other nodes learn a newer topology, with the same leader or a different one.
     [Theory]
     [InlineData(1, true, false, true)]
     [InlineData(1, false, false, true)]
@@ -333,7 +332,7 @@ public sealed class MovingSlotTests
             }
         );
 
-    // Whoever it was kept for owns nothing of the slot: all that do get it, those that the slot is moving to included.
+    // The hint's target does not own the slot, so it goes to all current and future owners.
     [Fact]
     public void A_hint_that_has_to_go_another_way_reaches_both_sets_of_owners() =>
         Run(
@@ -417,7 +416,7 @@ public sealed class MovingSlotTests
 
     private static Topology Next(Topology topology) => topology.Step(topology.AllDone())!;
 
-    // The owner that conditional writes go to.
+    // Returns the index of the key's leader.
     private static int IndexOf(TestCluster cluster, Topology topology, Key key)
     {
         var first = new Ring(topology).Owners(Slot.Of(key))[0];

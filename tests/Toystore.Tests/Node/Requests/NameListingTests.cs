@@ -9,7 +9,7 @@ public sealed class NameListingTests
 {
     private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
 
-    // Whatever was written and deleted, through any node and past any one that was away.
+    // Covers writes and deletes through any node, including ones that an owner missed.
     [Fact]
     public void A_listing_by_name_is_what_a_store_in_memory_lists() =>
         Gen.Select(

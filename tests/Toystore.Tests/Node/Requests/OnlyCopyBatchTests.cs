@@ -11,7 +11,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Plain requests that a node with the only copy of their keys carries out as one step.</summary>
+/// <summary>Batches of plain requests at a node that has the only copy of their keys.</summary>
 public sealed class OnlyCopyBatchTests
 {
     private static readonly ClusterShape One = new(Members: 1);
@@ -66,7 +66,7 @@ public sealed class OnlyCopyBatchTests
             }
         );
 
-    // A process that stands still may do so between the two, and the client may have written the key again since.
+    // The process may pause between adding a write and ending the batch, and the client may have written the key again since.
     [Fact]
     public void Writes_whose_time_has_passed_since_they_joined_are_not_begun() =>
         Run(
@@ -255,7 +255,7 @@ public sealed class OnlyCopyBatchTests
             }
         });
 
-    // A write that only one node stores once counted as not done beside writes that others store as well, and was made again.
+    // In a mixed batch, an unreplicated write would be reported as not done, and then be applied twice.
     [Fact]
     public void Keys_with_one_copy_and_keys_with_several_are_not_written_together() =>
         TestCluster.Run(new ClusterShape(2, N: 2, R: 1, W: 1), async cluster =>
@@ -312,7 +312,7 @@ public sealed class OnlyCopyBatchTests
     private static void Run(Func<TestCluster, RequestBatch, Task> scenario) =>
         TestCluster.Run(One, cluster => scenario(cluster, cluster.Nodes[0].Engine.BatchAfter(null)));
 
-    // The topologies of a cluster of one from when a second member joins until both have everything.
+    // The topologies of a one-node cluster while a second member joins.
     private static IEnumerable<Topology> WithASecond(TestCluster cluster)
     {
         var options = new ToystoreOptions
@@ -330,7 +330,7 @@ public sealed class OnlyCopyBatchTests
         return Steps(OptionsReader.Read(options, out _)!.Topology.After([new TopologyChange.Join(second)]), MoveLimits.Default);
     }
 
-    // The topologies from when it begins to leave until all that it had is settled on the first.
+    // The topologies while the second member leaves.
     private static IEnumerable<Topology> WithoutTheSecond(TestCluster cluster) =>
         Steps(cluster.Nodes[0].Engine.Snapshot.Topology.After([new TopologyChange.Leave(cluster.Nodes[1].Id)]));
 

@@ -164,7 +164,7 @@ public sealed class ReadTests
                 soon += cluster.Time.GetElapsedTime(began) < TimeSpan.FromMilliseconds(100) ? 1 : 0;
             }
 
-            // A bucket of ten, and five earned meanwhile.
+            // The budget starts with ten hedges, and 100 reads earn five more.
             Assert.InRange(soon, 10, 15);
         });
 

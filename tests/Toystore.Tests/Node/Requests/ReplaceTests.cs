@@ -39,7 +39,7 @@ public sealed class ReplaceTests
             Assert.Equal("merged", await cluster.ReadAsync(0, Key, r: 3));
         });
 
-    // Its coordinator has looked at all that is there, and replaced none of it.
+    // The retry's coordinator has read the sibling, but has not replaced it.
     [Fact]
     public void The_answer_to_a_retry_shows_nothing_that_stands_beside_the_write() =>
         TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
@@ -90,7 +90,7 @@ public sealed class ReplaceTests
             Assert.Contains(found.Values, value => value.Bytes.Span.SequenceEqual("edited"u8));
         });
 
-    // Its owners say that they hold something, and it is too large to arrive in time.
+    // The owners report a value that is too large to arrive in time.
     [Fact]
     public void A_delete_is_not_done_while_a_value_that_it_should_remove_cannot_be_seen() =>
         TestCluster.RunBothWays(async cluster =>
@@ -134,7 +134,7 @@ public sealed class ReplaceTests
             Assert.Equal("-", await cluster.ReadAsync(2, Key, r: 3));
         });
 
-    // As commands of Redis are sent.
+    // Redis commands write this way.
     [Fact]
     public void A_last_write_leaves_nothing_beside_it() =>
         TestCluster.RunBothWays(async cluster =>
@@ -240,7 +240,7 @@ public sealed class ReplaceTests
             Assert.Equal("new", await cluster.ReadAsync(2, Key, r: 3));
         });
 
-    // Two answers are out of reach before the only one that can come is here.
+    // The read gives up on its quorum before the only possible answer arrives.
     [Fact]
     public void The_last_owner_that_can_answer_is_waited_for() =>
         TestCluster.RunBothWays(async cluster =>

@@ -88,7 +88,7 @@ public sealed class RequestIdTests
             await cluster.PutAsync(1, key, "beside", old);
             await Pump.SettleAsync();
 
-            // The first owner has lost its copy, and reads without itself: so it is written anew.
+            // The leader has lost its copy, and reads without itself: so the write is applied again.
             await cluster
                 .Nodes[0]
                 .Store.Kept.WriteAsync(new StoreBatch().Delete(StoreKey.Data(key)), Durability.Fsync, CancellationToken.None);

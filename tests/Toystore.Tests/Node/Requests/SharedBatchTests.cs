@@ -13,7 +13,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Plain writes that a node carries out as one step, of keys that other nodes own as well.</summary>
+/// <summary>Batches of plain writes for keys that have other owners too.</summary>
 public sealed class SharedBatchTests
 {
     private static readonly string[] Keys = ["lww:a", "lww:b", "lww:c"];

@@ -8,7 +8,9 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Six nodes, N = 3, R = W = 2. In each test the coordinator is the key's first owner, unless it says otherwise.</summary>
+/// <summary>
+/// Six nodes, N = 3, R = W = 2. In each test the coordinator is first in the key's preference list, unless it says otherwise.
+/// </summary>
 public sealed class SloppyTests
 {
     private static readonly ClusterShape Six = new(Members: 6);
@@ -110,7 +112,7 @@ public sealed class SloppyTests
             }
         );
 
-    // What its disk has failed to write may come up when it is started again.
+    // A failed write may still appear after the stand-in restarts.
     [Fact]
     public void A_stand_in_whose_disk_fails_may_hold_the_write() =>
         Run(

@@ -13,9 +13,8 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>
-/// Clients write, read and create while members leave and come back, and every node hears of the documents when it happens to. What was
-/// acknowledged, and what was shown, is in every later read; of several creations of a key one wins. TOYSTORE_TRAFFIC_RUNS plays more seeds
-/// than the few of the suite.
+/// Clients write, read and create keys while members leave and rejoin, and nodes learn each topology at random times. Every later read must
+/// include the values that were acknowledged or read, and only one creation of a key may win. Set TOYSTORE_TRAFFIC_RUNS to run more seeds.
 /// </summary>
 public sealed class TrafficTests
 {
@@ -127,7 +126,7 @@ public sealed class TrafficTests
             }
         }
 
-        // Copies what the old owners have to those who gain it, and says so.
+        // Copies the old owners' data to the new owners, and reports that progress.
         private async Task<MoveFacts> FactsAsync()
         {
             var topology = _newest;

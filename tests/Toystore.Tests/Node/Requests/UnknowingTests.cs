@@ -6,7 +6,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>Owners whose disk garbled a record: their silence proves nothing until the others have given it back.</summary>
+/// <summary>Owners with a corrupt record. Their answers do not count until the record is repaired from the other owners.</summary>
 public sealed class UnknowingTests
 {
     [Theory]
@@ -20,7 +20,7 @@ public sealed class UnknowingTests
             await cluster.Nodes[0].Store.CorruptAsync("k");
             Assert.Equal("v", await cluster.ReadAsync(reader, "k", r: 2));
 
-            // Not every read comes past it.
+            // Not every read asks that owner.
             await cluster.ReadAsync(0, "k");
             await Pump.SettleAsync();
             Assert.Equal((false, 1), await RecordAsync(cluster, 0, "k"));
@@ -39,7 +39,7 @@ public sealed class UnknowingTests
             Assert.Equal(asked, cluster.Nodes[0].Store.Asked.Count);
         });
 
-    // Each wrote what it was asked to over a record that it could not read this time, and in the end nobody had the first value.
+    // If each owner overwrote a record that it briefly could not read, no owner would be left with the first value.
     [Fact]
     public void Owners_that_cannot_read_a_record_one_after_another_do_not_lose_what_is_in_it() =>
         TestCluster.RunBothWays(async cluster =>
@@ -116,7 +116,7 @@ public sealed class UnknowingTests
             Assert.Equal((false, 1), await RecordAsync(cluster, 0, "k"));
         });
 
-    // Each of two would wait for ever for the other to know first.
+    // Otherwise two damaged owners would each wait forever for the other's repair.
     [Fact]
     public void Where_too_many_do_not_know_what_all_of_them_still_have_is_what_there_is() =>
         TestCluster.RunBothWays(async cluster =>

@@ -4,7 +4,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
-/// <summary>A new value made of the one that is there, by one owner.</summary>
+/// <summary>Read-modify-write operations, which run at the key's leader.</summary>
 public sealed class UpdateTests
 {
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
@@ -80,7 +80,7 @@ public sealed class UpdateTests
             );
         });
 
-    // It was tried again at once, and for ever: what is on its way to the disk is not read, and yet there to be built upon.
+    // A pending write is invisible to reads, but conflicts with the update. Retrying at once would spin forever.
     [Fact]
     public void An_update_waits_for_a_value_that_is_on_its_way_to_the_disk() =>
         TestCluster.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1), async cluster =>

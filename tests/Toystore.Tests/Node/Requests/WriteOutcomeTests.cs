@@ -54,7 +54,7 @@ public sealed class WriteOutcomeTests
                 Prepare(cluster, node, fates[node]);
             }
 
-            // Alone, without another owner to pass it to: what the coordinator itself makes of it.
+            // Tests the coordinator's own outcome, with no other owner to forward to.
             var outcome = await cluster[0]
                 .PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = w, Timeout = TimeSpan.FromMilliseconds(100) });
             cluster.Heal();

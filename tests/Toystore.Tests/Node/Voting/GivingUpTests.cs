@@ -8,7 +8,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Voting;
 
-/// <summary>Node 0 cannot do its work. It is the hub, and the first owner of the keys.</summary>
+/// <summary>Node 0 cannot do its work. It is the hub, and the usual leader of the keys.</summary>
 public sealed class GivingUpTests
 {
     private const int UntilSurveyed = 2500;

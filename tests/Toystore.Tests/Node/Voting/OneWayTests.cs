@@ -5,7 +5,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Voting;
 
-/// <summary>Node 0 can reach no other node, while all can reach it. It is the hub, and the first owner of both keys.</summary>
+/// <summary>Node 0 can reach no other node, while all can reach it. It is the hub, and the usual leader of both keys.</summary>
 public sealed class OneWayTests
 {
     [Fact]

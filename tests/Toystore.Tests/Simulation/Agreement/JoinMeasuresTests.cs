@@ -2,7 +2,7 @@ using Toystore.Simulation.Agreement;
 
 namespace Toystore.Tests.Simulation.Agreement;
 
-/// <summary>How a topology gets around among 100 members. <c>--topology</c> measures it with 1,000.</summary>
+/// <summary>How a topology spreads among 100 members. <c>--topology</c> measures it with 1,000.</summary>
 public sealed class JoinMeasuresTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class JoinMeasuresTests
         var figures = JoinMeasures.Join(seed: 1, members: 100, new JoinTrouble("quiet"));
         Assert.InRange(figures.All, TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(2));
 
-        // Joining takes two of them: one that names the new member, and one that says on which disk it begins.
+        // A join takes two topologies: one adds the member, and one records its disk.
         Assert.InRange(figures.Bytes, figures.Document * 0.5, figures.Document * 3.0);
         Assert.InRange(figures.BytesMax, figures.Document, figures.Document * 35L);
     }

@@ -128,7 +128,7 @@ public sealed class DiskWatchTests
             Assert.Equal((byte)1, await GetAsync(world.Open(), At(0, 0)));
         });
 
-    /// <summary>Several lives of writes, drops and deletes from several callers, each ended in another way.</summary>
+    /// <summary>Runs concurrent writes, drops and deletes in several processes, each of which ends in a different way.</summary>
     private static async Task StormAsync(DiskWorld world)
     {
         var chance = world.Chance.Fork("storm");
@@ -194,7 +194,7 @@ public sealed class DiskWatchTests
             string.Join(' ', batch.Changes.ToArray().Select(change => (change.Delete ? "-" : "") + change.Key.Key));
     }
 
-    /// <summary>Makes of what it hears what should be on the disk.</summary>
+    /// <summary>Rebuilds the disk's expected content from the events that it receives.</summary>
     private sealed class Replaying : IDiskWatch
     {
         private readonly Dictionary<StoreKey, byte> _synced = [];
@@ -220,7 +220,7 @@ public sealed class DiskWatchTests
 
         public void Lost(SimulatedDisk disk, StoreBatch batch)
         {
-            // What is kept was heard of before.
+            // The surviving writes have already been reported.
             _visible.Clear();
             foreach (var (key, value) in _synced)
             {

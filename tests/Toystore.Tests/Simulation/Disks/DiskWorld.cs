@@ -6,7 +6,7 @@ using Toystore.Storage;
 
 namespace Toystore.Tests.Simulation.Disks;
 
-/// <summary>A world with one disk and the lives on it, one after the other.</summary>
+/// <summary>A world with one disk, used by one simulated process (a life) after another.</summary>
 internal sealed class DiskWorld
 {
     private readonly Chance _chance;
@@ -36,7 +36,7 @@ internal sealed class DiskWorld
         world.Loop.Run(() => scenario(world));
     }
 
-    /// <summary>Begins a life.</summary>
+    /// <summary>Starts a process, and opens its store.</summary>
     public SimulatedStore Open()
     {
         Life = new Life(Loop, $"life {++_lives}");

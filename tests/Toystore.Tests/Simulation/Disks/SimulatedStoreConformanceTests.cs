@@ -8,8 +8,7 @@ using Toystore.Tests.Storage;
 namespace Toystore.Tests.Simulation.Disks;
 
 /// <summary>
-/// Every fact that holds for every store, run within a world: for one shard and for three, with everything that may complete at once doing
-/// so, and with nothing.
+/// Runs the store conformance tests in a simulated world: with one shard and with three, and with and without synchronous completion.
 /// </summary>
 public sealed class SimulatedStoreConformanceTests
 {

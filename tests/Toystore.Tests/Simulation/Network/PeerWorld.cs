@@ -39,7 +39,7 @@ internal sealed class PeerWorld
 
     public Func<PeerOptions, PeerOptions> Options { get; init; } = options => options;
 
-    /// <summary>What n2 and n3 are asked. Answers with the first byte of the key unless a test wants something else.</summary>
+    /// <summary>The handler of requests to n2 and n3. By default it answers with the first byte of the key.</summary>
     public Func<PeerCall, CancellationToken, ValueTask<PeerReply>> Handler { get; set; } =
         (call, _) =>
             new(
@@ -64,17 +64,17 @@ internal sealed class PeerWorld
 
     public static PeerReply DigestOf(char first) => new PeerReply.HeldDigest(first, Unknowing: false);
 
-    /// <summary>A store of a value of so many bytes, answered with as many.</summary>
+    /// <summary>Returns a store request with a value of the given size.</summary>
     public static PeerRequest Store(int bytes)
     {
         var sibling = new Sibling(new Dot(new ActorId(new NodeId(1), 1), new HybridTime(1)), new byte[bytes]);
         return new PeerRequest.Store("k", Container.Empty.Put(sibling, default), Durability.Os, TellHigher: false, Completes: false);
     }
 
-    /// <summary>How many bytes its value has.</summary>
+    /// <summary>Returns the size of a request's value, in bytes.</summary>
     public static int SizeOf(PeerRequest.Store store) => store.Container.Siblings[0].Value.Length;
 
-    /// <summary>A node that listens.</summary>
+    /// <summary>Starts a listening node.</summary>
     public async Task<LivePeer> StartAsync(int node)
     {
         var life = new Life(Loop, "n" + node);
@@ -107,14 +107,14 @@ internal sealed class PeerWorld
     }
 }
 
-/// <summary>A node that runs.</summary>
+/// <summary>A running node.</summary>
 internal sealed record LivePeer(Life Life, NodeClock Clock, SimulatedTransport Transport, PeerNetwork Network, FakeLogger Log)
 {
     /// <summary>Asks another node, within 1 s unless said otherwise.</summary>
     public Task<PeerReply> AskAsync(int node, PeerRequest request, TimeSpan? within = null, CancellationToken cancelled = default) =>
         InLifeAsync(async () => await CallAsync(node, request, within, cancelled));
 
-    /// <summary>The same, for code that is this node's already.</summary>
+    /// <summary>Calls another node from code that already runs on this one.</summary>
     public ValueTask<PeerReply> CallAsync(int node, PeerRequest request, TimeSpan? within = null, CancellationToken cancelled = default) =>
         Network.Peers.CallAsync(
             PeerWorld.Id(node),
@@ -133,6 +133,6 @@ internal sealed record LivePeer(Life Life, NodeClock Clock, SimulatedTransport T
             return true;
         });
 
-    /// <summary>Runs something as code of this node.</summary>
+    /// <summary>Runs a function in this node's context.</summary>
     public Task<T> InLifeAsync<T>(Func<Task<T>> run) => Life.RunAsync(run, whenGone: default!);
 }

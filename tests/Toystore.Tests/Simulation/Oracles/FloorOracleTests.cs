@@ -4,7 +4,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Oracles;
 
-/// <summary>The oracle of floors finds what it is there for.</summary>
+/// <summary>The floor oracle reports violations, and accepts valid histories.</summary>
 public sealed class FloorOracleTests
 {
     private readonly Script _script = new();

@@ -6,7 +6,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Oracles;
 
-/// <summary>Each oracle finds what it is there for.</summary>
+/// <summary>Each oracle reports the violations that it checks for. Most tests script a violation of the rule in their name.</summary>
 public class OracleTests
 {
     private readonly Script _script = new();

@@ -3,7 +3,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Oracles;
 
-/// <summary>The oracle of what owners say that they know again finds what it is there for.</summary>
+/// <summary>The refill oracle reports an owner that claims to be refilled while it lacks acknowledged writes.</summary>
 public sealed class RefillOracleTests
 {
     private readonly Script _script = new();

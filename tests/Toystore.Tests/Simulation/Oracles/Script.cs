@@ -16,9 +16,8 @@ using Toystore.Storage;
 namespace Toystore.Tests.Simulation.Oracles;
 
 /// <summary>
-/// A cluster of three that does what a test says, step by step: who mints, who gets a copy, what is on which platter, what a client is
-/// told. Every step by itself is as a right cluster would do it; tests plant a bug by leaving one out, or by telling a client something
-/// else.
+/// A scripted cluster of three nodes. The test decides who mints a dot, who gets a copy, what is synced, and what the client is told. Each
+/// action is correct by itself, so a test plants a bug by leaving one out, or by giving the client a wrong answer.
 /// </summary>
 internal sealed class Script : IClusterUnderTest
 {
@@ -181,7 +180,7 @@ internal sealed class Script : IClusterUnderTest
         Oracles.Written(node, batch, synced);
     }
 
-    /// <summary>A node keeps what the first one holds in the place of an owner.</summary>
+    /// <summary>Stores node 0's copy on a node, as a hint for an owner.</summary>
     public void Keep(int node, int owner)
     {
         var place = StoreKey.Hint(DotLedger.IdOf(owner), K);
@@ -189,7 +188,7 @@ internal sealed class Script : IClusterUnderTest
         Oracles.Written(node, new StoreBatch().Put(place, hint), synced: true);
     }
 
-    /// <summary>A node forgets what it kept, since the owner has it.</summary>
+    /// <summary>Removes a node's hint for an owner.</summary>
     public void Forget(int node, int owner)
     {
         Copy(0, owner);
@@ -208,7 +207,7 @@ internal sealed class Script : IClusterUnderTest
         Oracles.Written(node, new StoreBatch().Put(FloorRecords.PlaceOf(row), bytes), synced: true);
     }
 
-    /// <summary>A node puts on its disk that it knows the slot of <see cref="K"/>.</summary>
+    /// <summary>Marks the slot of <see cref="K"/> as refilled on a node's disk.</summary>
     public void Know(int node)
     {
         var bytes = KnownSlots.Record(new SlotSet([Slot.Of(K)]), 1);
@@ -216,10 +215,10 @@ internal sealed class Script : IClusterUnderTest
         Oracles.Written(node, new StoreBatch().Put(KnownSlots.Place, bytes), synced: true);
     }
 
-    /// <summary>What a node holds.</summary>
+    /// <summary>Returns a node's copy of a key.</summary>
     public Container Held(int node, Key key) => _visible.GetValueOrDefault((node, key), Container.Empty);
 
-    /// <summary>The client is told that it is done.</summary>
+    /// <summary>Acknowledges a write to its client.</summary>
     public SeenContext Done(WriteOp write, int copies = 2)
     {
         var vector = write.Seen?.Vector ?? default;
@@ -227,7 +226,7 @@ internal sealed class Script : IClusterUnderTest
         return History.End(write, new WriteOutcome.Done(Token(write.Key, vector), copies, write.Durability))!;
     }
 
-    /// <summary>A whole write as it should be: minted at the first of these owners, copied to the others, done.</summary>
+    /// <summary>Runs a correct write: mints it at the first of these owners, copies it to the others, and acknowledges it.</summary>
     public SeenContext Write(WriteOp write, params int[] owners)
     {
         Mint(write, owners[0]);
@@ -239,10 +238,10 @@ internal sealed class Script : IClusterUnderTest
         return Done(write, owners.Length);
     }
 
-    /// <summary>The client is told that nobody knows.</summary>
+    /// <summary>Tells the client that a write's outcome is unknown.</summary>
     public void Unknown(WriteOp write) => History.End(write, new WriteOutcome.Unknown(2, 1, ""));
 
-    /// <summary>The client is told that it did not happen.</summary>
+    /// <summary>Tells the client that a write was not done.</summary>
     public void NotDone(WriteOp write) => History.End(write, new WriteOutcome.NotDone(NotDoneReason.Unavailable, ""));
 
     /// <summary>A client reads, and is shown what these owners hold together.</summary>
@@ -256,7 +255,7 @@ internal sealed class Script : IClusterUnderTest
 
     public ReadOp Begin(int client, int r, Key? key = null) => History.BeginRead(client, 0, key ?? K, new ReadOptions { R = r });
 
-    /// <summary>What an answer made of these owners' containers is.</summary>
+    /// <summary>Returns the outcome of a read from these owners.</summary>
     public ReadOutcome Outcome(Key key, params int[] owners)
     {
         var merged = owners.Aggregate(Container.Empty, (all, owner) => all.Merge(Held(owner, key)));
@@ -274,27 +273,27 @@ internal sealed class Script : IClusterUnderTest
     public static ContextToken Token(Key key, VersionVector vector) =>
         new(new CausalContext(Slot.Of(key), vector).ToToken(Three.ClusterId));
 
-    /// <summary>What was not on the platter is gone.</summary>
+    /// <summary>Discards a node's unsynced writes.</summary>
     public void LosePower(int node, Key? key = null) =>
         Change(node, key ?? K, _synced.GetValueOrDefault((node, key ?? K)), DiskLoss.PowerCut);
 
-    /// <summary>Everything is gone.</summary>
+    /// <summary>Wipes a node's disk.</summary>
     public void Wipe(int node, Key? key = null) => Change(node, key ?? K, null, DiskLoss.Wiped);
 
-    /// <summary>The disk is as it was before there was anything.</summary>
+    /// <summary>Rolls a node's disk back to before the first write.</summary>
     public void RollBack(int node, Key? key = null) => Change(node, key ?? K, null, DiskLoss.RolledBack);
 
-    /// <summary>The record cannot be read any more.</summary>
+    /// <summary>Corrupts a node's record.</summary>
     public void Garble(int node)
     {
         _garbled.Add((node, K));
         Oracles.Damaged(node, K);
     }
 
-    /// <summary>Nothing is wrong.</summary>
+    /// <summary>Asserts that no oracle has reported a violation.</summary>
     public void AssertFine() => Assert.Null(Violations.First);
 
-    /// <summary>This oracle, and no other before it, has found this.</summary>
+    /// <summary>Asserts the kind of the first violation, and the oracle that reported it.</summary>
     public void AssertFound(FailureKind kind, string oracle)
     {
         var first = Assert.IsType<Violation>(Violations.First);
@@ -363,7 +362,7 @@ internal sealed class Script : IClusterUnderTest
             throw new NotSupportedException();
     }
 
-    /// <summary>True if reads at the end mend what differs.</summary>
+    /// <summary>True if the final reads repair differences.</summary>
     public bool WritesBack { get; set; } = true;
 
     /// <summary>True if reads at the end are answered.</summary>

@@ -5,7 +5,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Oracles;
 
-/// <summary>Half a write is none: what it was to replace shows, or it does.</summary>
+/// <summary>A write must not take half effect: a read shows either the old value or its replacement.</summary>
 public sealed class VanishedValueTests
 {
     private readonly Script _script = new();
@@ -125,7 +125,7 @@ public sealed class VanishedValueTests
         return write;
     }
 
-    // Nobody has it any more, and all believe what it said of the others.
+    // Removes a write from all owners, but keeps the context with which it replaced other values.
     private void Forget(WriteOp write)
     {
         for (var node = 0; node < 3; node++)

@@ -3,7 +3,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Programs;
 
-/// <summary>Runs that come to what a test says.</summary>
+/// <summary>Simulator runs with scripted results.</summary>
 internal static class ScriptedRuns
 {
     /// <summary>Faults #1 to #<paramref name="count"/>.</summary>
@@ -37,7 +37,7 @@ internal static class ScriptedRuns
             Faults(faults)
         );
 
-    /// <summary>A run that broke a promise.</summary>
+    /// <summary>A run that violated a guarantee.</summary>
     public static RunResult Failed(ulong seed, FailureKind kind, int faults = 0) =>
         Passed(seed, faults) with
         {

@@ -38,7 +38,7 @@ public sealed class TraceComparisonTests
 
     private static (long, string?, string?) Parts(TraceDifference difference) => (difference.Event, difference.One, difference.Other);
 
-    /// <summary>Run after run says these; the last goes on for ever.</summary>
+    /// <summary>Each run produces the next trace. The last one repeats.</summary>
     private static RunSeed Traces(params string[][] traces)
     {
         var runs = 0;
