@@ -184,7 +184,7 @@ public sealed class MergingUpdateTests
         });
 
     [Fact]
-    public void An_update_goes_on_when_the_disk_of_the_first_owner_is_full() => TestCluster.Run(Five, async cluster =>
+    public void An_update_succeeds_when_the_disk_of_the_leader_is_full() => TestCluster.Run(Five, async cluster =>
         {
             await AddAsync(cluster[0], "cart", "bread");
             cluster.Nodes[cluster.OwnersOf("cart")[0]].Store.Writable = Toystore.Storage.StoreWrite.Full;

@@ -21,7 +21,7 @@ public sealed class StepRequestTests
     [InlineData("BITOP OR k other k")]
     [InlineData("PFADD k item")]
     [InlineData("PFMERGE k other")]
-    public void A_write_that_depends_on_what_it_finds_is_a_step(string request) => Assert.True(IsAtomic(request));
+    public void A_write_that_depends_on_what_it_reads_is_atomic(string request) => Assert.True(IsAtomic(request));
 
     [Theory]
     [InlineData("ZADD k 1 NX")]
@@ -30,7 +30,7 @@ public sealed class StepRequestTests
     [InlineData("GEOADD k 1 1 m")]
     [InlineData("BITFIELD k GET u8 0")]
     [InlineData("BITOP OR k other")]
-    public void Other_writes_are_no_steps(string request) => Assert.False(IsAtomic(request));
+    public void Writes_that_merge_are_not_atomic(string request) => Assert.False(IsAtomic(request));
 
     private static bool IsAtomic(string text)
     {

@@ -61,7 +61,7 @@ public sealed class StreamTests
     [InlineData("xadd s maxlen x * f v", false)]
     [InlineData("xadd s 5-* f *", true)]
     [InlineData("xadd s minid 3 5-1 * v", true)]
-    public void Adding_is_a_step_if_the_client_names_the_ID(string request, bool isAtomic) =>
+    public void Adding_is_atomic_if_the_client_names_the_ID(string request, bool isAtomic) =>
         Assert.Equal(isAtomic, StoreCommands.Find("xadd"u8)!.IsAtomic(Words.Of(request.Split(' '))));
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class DoorCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_has_run_out_is_not_let_in()
+    public async Task An_expired_certificate_is_refused()
     {
         await using var server = await OpenAsync(_trusted.CertificateFile);
         await RefusedAsync(server, _trusted.Issue("client", DateTimeOffset.UtcNow.AddHours(-1)), "has expired");
@@ -71,21 +71,21 @@ public sealed class DoorCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_without_a_certificate_gets_as_far_as_the_question_for_a_token()
+    public async Task A_client_without_a_certificate_completes_the_handshake_anonymously()
     {
         await using var server = await OpenAsync(_trusted.CertificateFile);
         Assert.Equal("nobody", await AskAsync(server, null));
     }
 
     [Fact]
-    public async Task Where_no_authority_is_trusted_a_certificate_counts_for_nothing()
+    public async Task A_client_certificate_is_ignored_if_no_authority_is_trusted()
     {
         await using var server = await OpenAsync(null);
         Assert.Equal("nobody", await AskAsync(server, _stranger.Issue("client", DateTimeOffset.UtcNow.AddDays(2))));
     }
 
     [Fact]
-    public async Task Another_authority_counts_without_a_restart()
+    public async Task A_replaced_client_authority_takes_effect_without_a_restart()
     {
         var time = new ManualTime();
         time.Skip(DateTimeOffset.UtcNow - time.GetUtcNow());

@@ -46,7 +46,7 @@ public sealed class ServerAccessTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task Where_there_is_no_token_no_page_is_shown_under_the_name_of_another_site(string method, string path)
+    public async Task Without_a_token_a_foreign_host_name_is_refused(string method, string path)
     {
         await using var server = Server();
         Assert.Equal(421, await AskAsync(server, method, path, ("Host", "elsewhere.example")));

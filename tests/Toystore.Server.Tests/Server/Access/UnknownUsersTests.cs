@@ -27,7 +27,7 @@ public sealed class UnknownUsersTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_node_with_a_token_tells_users_to_come_back_and_refuses_a_wrong_token()
+    public async Task A_starting_node_tells_users_to_retry_and_refuses_a_wrong_token()
     {
         await using var server = Server("n1", members: 2, GuardedServer.Token);
         Assert.Equal((503, 401), ((await AskAsync(server, Shop)).Status, (await AskAsync(server, "a-wrong-token")).Status));
@@ -37,7 +37,7 @@ public sealed class UnknownUsersTests
     }
 
     [Fact]
-    public void The_only_founder_does_not_start_without_a_token_where_others_reach_it() =>
+    public void A_sole_founder_on_a_public_address_does_not_start_without_a_token() =>
         Assert.ThrowsAny<OptionsValidationException>(() => Server("n1", members: 1));
 
     [Fact]

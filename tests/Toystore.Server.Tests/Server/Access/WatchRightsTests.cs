@@ -10,7 +10,7 @@ public sealed class WatchRightsTests
     [Theory]
     [InlineData("CLIENT TRACKING ON BCAST", "[invalidate [mine:1]]")]
     [InlineData("SUBSCRIBE __keyevent@0__:set", "[message __keyevent@0__:set mine:1]")]
-    public async Task Through_the_redis_protocol(string request, string message)
+    public async Task A_Redis_watcher_sees_only_readable_keys_and_none_after_its_user_is_removed(string request, string message)
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("ann", "~mine:* &* +@all");
@@ -25,7 +25,7 @@ public sealed class WatchRightsTests
     }
 
     [Fact]
-    public async Task Through_http()
+    public async Task An_HTTP_watcher_sees_only_readable_keys_and_none_after_its_user_is_removed()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("ann", "~mine:* +@all");

@@ -37,7 +37,7 @@ public sealed class SlotQueueTests : IAsyncLifetime
     [Theory]
     [InlineData("count:k", "0 0")]
     [InlineData("k", "1 1")]
-    public async Task Steps_of_counters_that_merge_and_those_with_quorums_of_their_own_stay_outside(string key, string quorums)
+    public async Task Updates_of_merging_counters_and_those_with_their_own_quorums_bypass_the_queue(string key, string quorums)
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync($"TOY.CONSISTENCY {quorums}"));

@@ -111,7 +111,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Duty_as_first_owner_stays_even_when_members_come_and_go()
+    public void Leadership_stays_balanced_when_members_come_and_go()
     {
         var table = Allocator.Allocate(Clusters.Of(20, 4, weighted: true), 3);
         table = Allocator.Allocate(Clusters.Of(23, 4, weighted: true), 3, table);

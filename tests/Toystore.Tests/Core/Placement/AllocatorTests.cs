@@ -37,7 +37,7 @@ public sealed class AllocatorTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
-    public void Duty_as_first_owner_is_a_third_of_what_a_member_holds(int count, int zones, bool weighted)
+    public void A_member_leads_a_third_of_the_slots_that_it_owns(int count, int zones, bool weighted)
     {
         var table = Allocator.Allocate(Clusters.Of(count, zones, weighted), 3);
         var loads = table.Loads();

@@ -13,7 +13,7 @@ namespace Toystore.Tests.Node.Collections;
 public sealed class LoadingTests
 {
     [Fact]
-    public void A_first_owner_that_was_away_fetches_what_it_missed_before_it_answers() =>
+    public void A_leader_that_was_away_fetches_what_it_missed_before_it_answers() =>
         Unpacked.Run(
             async (cluster, owners) =>
             {
@@ -39,7 +39,7 @@ public sealed class LoadingTests
         );
 
     [Fact]
-    public void An_element_that_the_others_have_answered_for_without_the_first_owners_disk_is_read_again() =>
+    public void An_element_that_the_others_have_answered_for_without_the_leaders_disk_is_read_again() =>
         Unpacked.Run(
             async (cluster, owners) =>
             {

@@ -45,7 +45,7 @@ public sealed class MergingTests
     [InlineData("rpoplpush {t} {t}other")]
     [InlineData("hincrby {t}other f 1")]
     [InlineData("toy.version {t}")]
-    public void The_smaller_side_refuses_a_step(string step) => Unpacked.RunAlsoPacked(Five, async cluster =>
+    public void The_smaller_side_refuses_an_atomic_operation(string step) => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             await cluster.AskAsync(0, "rpush {t} a");
             var (larger, smaller) = await PartAsync(cluster);

@@ -40,7 +40,7 @@ public sealed class RoutingTests
         );
 
     [Fact]
-    public void A_wait_for_an_empty_list_outlasts_the_silence_of_its_first_owner() =>
+    public void A_wait_for_an_empty_list_outlasts_the_silence_of_its_leader() =>
         Run(
             async (cluster, owners) =>
             {

@@ -30,7 +30,7 @@ public sealed class SidesTests
         });
 
     [Fact]
-    public void A_new_expiry_of_a_string_is_a_step_unless_the_string_is_written_with_it() => TestCluster.Run(Five, async cluster =>
+    public void A_new_expiry_of_a_string_is_atomic_unless_the_string_is_written_with_it() => TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
             await cluster.AskAsync(0, "incr {t}");

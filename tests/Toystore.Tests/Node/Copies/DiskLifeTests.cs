@@ -7,7 +7,7 @@ namespace Toystore.Tests.Node.Copies;
 public sealed class DiskLifeTests
 {
     [Fact]
-    public void That_writes_are_not_synced_is_noted_once_however_many_come_first() =>
+    public void Concurrent_unsynced_writes_store_the_unsynced_flag_only_once() =>
         TestCluster.Run(new ClusterShape(Members: 1), async cluster =>
         {
             var store = cluster.Nodes[0].Store;

@@ -35,7 +35,7 @@ public sealed class DotMintTests
         });
 
     [Fact]
-    public void What_is_minted_after_an_observation_is_later_unless_that_was_too_far_ahead() =>
+    public void A_new_dot_is_later_than_observed_dots_unless_they_are_too_far_ahead() =>
         Pump.Run(loop =>
         {
             var clock = new NodeClock(loop);
@@ -50,7 +50,7 @@ public sealed class DotMintTests
         });
 
     [Fact]
-    public void An_actor_is_abandoned_once_for_all_that_it_lost() =>
+    public void Abandoning_the_same_actor_twice_switches_actors_once() =>
         Pump.Run(loop =>
         {
             var mint = Create(new NodeClock(loop));
@@ -64,7 +64,7 @@ public sealed class DotMintTests
         });
 
     [Fact]
-    public void A_new_generation_goes_on_above_the_readings_of_the_last() =>
+    public void A_new_actor_continues_above_the_readings_of_the_previous_one() =>
         Pump.Run(loop =>
         {
             var clock = new NodeClock(loop) { Ahead = TimeSpan.FromSeconds(4) };

@@ -8,7 +8,7 @@ public sealed class HintRoomTests
     private static readonly PeerRequest.AskRoom Page = new(Hints: 64, Bytes: 448 << 10, Share: 64); // 512 KiB with what each hint costs
 
     [Fact]
-    public void Pages_are_taken_one_after_another_at_the_rate_whoever_sends_them()
+    public void Pages_from_all_senders_share_one_rate_limit()
     {
         var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
@@ -18,7 +18,7 @@ public sealed class HintRoomTests
     }
 
     [Fact]
-    public void Who_would_have_to_wait_too_long_is_told_when_to_ask_again()
+    public void A_sender_that_would_wait_too_long_is_told_when_to_retry()
     {
         var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
@@ -34,7 +34,7 @@ public sealed class HintRoomTests
     }
 
     [Fact]
-    public void After_a_pause_nothing_is_made_up_for()
+    public void Idle_time_does_not_allow_a_burst()
     {
         var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);
@@ -44,7 +44,7 @@ public sealed class HintRoomTests
     }
 
     [Fact]
-    public void Where_clients_of_the_sender_would_notice_it_a_page_takes_longer()
+    public void A_busy_sender_gets_a_lower_rate()
     {
         var room = new HintRoom(1 << 20, new FakeTimeProvider());
         Assert.Equal([0.0, 2.0], Enumerable.Range(0, 2).Select(_ => Granted(room.Ask(Page with { Share = 16 }))));
@@ -53,7 +53,7 @@ public sealed class HintRoomTests
     [Theory] // what a peer may send
     [InlineData(int.MaxValue, long.MaxValue, 0)]
     [InlineData(int.MinValue, long.MinValue, 255)]
-    public void Nobody_who_asks_for_too_much_holds_up_the_others_for_long(int hints, long bytes, byte share)
+    public void An_oversized_request_delays_other_senders_by_at_most_ten_seconds(int hints, long bytes, byte share)
     {
         var time = new FakeTimeProvider();
         var room = new HintRoom(1 << 20, time);

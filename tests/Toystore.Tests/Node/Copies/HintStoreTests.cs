@@ -43,7 +43,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void What_is_kept_of_a_key_for_several_owners_is_apart_and_read_together() =>
+    public void Hints_of_a_key_are_stored_per_owner_and_merged_when_read() =>
         Run(async world =>
         {
             await world.KeepAsync(One, K, "a");
@@ -84,7 +84,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void What_is_kept_while_a_hint_is_removed_stays() =>
+    public void A_write_that_arrives_while_its_hint_is_being_removed_survives() =>
         Run(async world =>
         {
             await world.KeepAsync(One, K, "a");
@@ -101,7 +101,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_slot_is_among_those_with_hints_from_before_the_first_is_written_until_after_the_last_is_gone() =>
+    public void A_slot_is_reported_from_before_its_first_hint_is_written_until_its_last_is_removed() =>
         Run(async world =>
         {
             Assert.False(HasHints(world, K));
@@ -122,7 +122,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_slot_whose_write_failed_is_in_doubt_until_somebody_has_looked() =>
+    public void A_failed_write_leaves_the_hint_count_in_doubt_until_a_recount() =>
         Run(async world =>
         {
             world.Store.Rule = static _ => StoreWrite.Failed;
@@ -173,7 +173,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void Beyond_its_bytes_new_hints_for_an_owner_are_refused_and_those_for_others_are_not() =>
+    public void The_size_limit_refuses_hints_only_for_the_owner_that_exceeds_it() =>
         Run(
             async world =>
             {
@@ -198,7 +198,7 @@ public sealed class HintStoreTests
         );
 
     [Fact]
-    public void Once_the_oldest_is_too_old_only_hints_that_count_are_taken() =>
+    public void Past_the_age_limit_only_hints_that_count_towards_W_are_accepted() =>
         Run(async world =>
         {
             await world.KeepAsync(One, K, "a", counts: true);
@@ -212,7 +212,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_hint_that_counted_once_counts_whatever_is_merged_into_it() =>
+    public void A_hint_that_counted_towards_W_still_does_after_a_merge() =>
         Run(async world =>
         {
             await world.KeepAsync(One, K, "a", counts: true);
@@ -224,7 +224,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void What_is_kept_already_is_not_written_again() =>
+    public void An_unchanged_hint_is_not_written_again() =>
         Run(async world =>
         {
             var container = Single("a");
@@ -238,7 +238,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_garbled_hint_is_missed_and_replaced() =>
+    public void A_corrupt_hint_is_reported_as_missed_and_replaced() =>
         Run(async world =>
         {
             await world.KeepAsync(One, K, "a");
@@ -254,7 +254,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void Writes_in_the_place_of_owners_build_on_one_another() =>
+    public void Writes_coordinated_by_a_stand_in_build_on_each_other() =>
         Run(async world =>
         {
             var first = await world.WriteAsync("a");
@@ -267,7 +267,7 @@ public sealed class HintStoreTests
 
     // Otherwise the actor's next dot would cover the one in the other owner's hint (docs/protocols/moves.md, rule 22).
     [Fact]
-    public void A_write_in_the_place_of_another_first_owner_is_on_top_of_what_was_written_in_the_place_of_the_one_before() =>
+    public void A_stand_in_write_builds_on_the_hints_for_other_owners() =>
         Run(async world =>
         {
             await world.WriteAsync("a");
@@ -278,7 +278,7 @@ public sealed class HintStoreTests
 
     // The member has reported that it holds no hints, and may be removed at any moment.
     [Fact]
-    public void Who_is_leaving_and_owns_nothing_keeps_nothing_for_others() =>
+    public void A_leaving_member_without_slots_refuses_hints() =>
         Run(async world =>
         {
             var (self, topology) = (
@@ -311,7 +311,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_write_after_the_hint_was_delivered_does_not_take_what_was_delivered_for_seen() =>
+    public void A_stand_in_write_does_not_erase_a_hint_that_was_already_delivered() =>
         Run(async world =>
         {
             await world.WriteAsync("a");
@@ -324,7 +324,7 @@ public sealed class HintStoreTests
 
     // Otherwise the node would forget which actor it stood in with, and reuse it after delivering its dots.
     [Fact]
-    public void A_write_of_another_node_that_is_sent_again_does_not_change_who_stands_in() =>
+    public void Delivering_hints_switches_actors_even_after_a_retry_of_another_nodes_write() =>
         Run(async world =>
         {
             await world.WriteAsync("a");
@@ -357,7 +357,7 @@ public sealed class HintStoreTests
         });
 
     [Fact]
-    public void A_write_that_was_sent_and_could_not_be_kept_is_not_followed_by_another_of_its_actor() =>
+    public void A_write_that_was_sent_but_not_stored_forces_a_new_actor() =>
         Run(async world =>
         {
             world.Store.HoldWrites();

@@ -12,7 +12,7 @@ public sealed class KeyTurnsTests
 
     // Found by the simulator: a slot was dropped while one of its keys was written, and the write went with it.
     [Fact]
-    public async Task Changes_are_barred_once_those_under_way_have_reached_the_disk_and_go_on_after_that()
+    public async Task A_bar_waits_for_pending_writes_and_blocks_new_ones_until_it_is_lifted()
     {
         var turn = await _turns.EnterAsync(K);
         var clear = _turns.BarAsync(key => key == K, TestContext.Current.CancellationToken);
@@ -51,7 +51,7 @@ public sealed class KeyTurnsTests
     }
 
     [Fact]
-    public async Task A_write_is_not_the_last_while_an_earlier_one_has_not_ended_since_the_next_is_built_on_both()
+    public async Task A_write_is_not_the_last_while_an_earlier_one_is_pending()
     {
         var first = _turns.Leave(await _turns.EnterAsync(K), Some);
         var turn = await _turns.EnterAsync(K);
@@ -79,7 +79,7 @@ public sealed class KeyTurnsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_is_said_of_a_write_that_was_built_on_a_failed_one_whichever_end_is_heard_of_first(bool isFailureLast)
+    public async Task A_write_built_on_a_failed_one_is_reported_whichever_ends_first(bool isFailureLast)
     {
         var first = _turns.Leave(await _turns.EnterAsync(K), Some);
         var turn = await _turns.EnterAsync(K);
@@ -101,7 +101,7 @@ public sealed class KeyTurnsTests
     }
 
     [Fact]
-    public async Task It_is_said_of_a_write_that_was_about_to_be_built_on_one_that_failed_meanwhile()
+    public async Task A_write_is_reported_if_the_previous_one_fails_during_its_turn()
     {
         var first = _turns.Leave(await _turns.EnterAsync(K), Some);
         var turn = await _turns.EnterAsync(K);
@@ -113,7 +113,7 @@ public sealed class KeyTurnsTests
     }
 
     [Fact]
-    public async Task Of_a_failed_write_that_nothing_was_built_on_nothing_is_said()
+    public async Task A_failed_write_is_not_reported_if_nothing_was_built_on_it()
     {
         var turn = await _turns.EnterAsync(K);
         _turns.WriteEnded(turn, _turns.Leave(turn, Some), isDone: false, out var follows);
@@ -124,7 +124,7 @@ public sealed class KeyTurnsTests
     }
 
     [Fact]
-    public async Task Turns_are_taken_one_after_another()
+    public async Task Only_one_writer_holds_the_turn_of_a_key_at_a_time()
     {
         var turn = await _turns.EnterAsync(K);
         var next = _turns.EnterAsync(K);

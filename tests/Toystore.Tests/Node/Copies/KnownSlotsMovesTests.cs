@@ -19,7 +19,7 @@ public sealed class KnownSlotsMovesTests
     private static readonly Topology Again = Without.After(new TopologyChange.Stay(Moving.Id(1)));
 
     [Fact]
-    public void A_slot_that_is_gained_is_not_known_and_the_others_are() =>
+    public void Only_newly_gained_slots_are_unknown() =>
         Pump.Run(async loop =>
         {
             var known = await OpenAsync(new MemoryStore(), Founded, loop, moving: 2);
@@ -37,7 +37,7 @@ public sealed class KnownSlotsMovesTests
     [Theory] // whether the process lived through all documents, or a new one starts under the last
     [InlineData(true)]
     [InlineData(false)]
-    public void What_it_knew_of_an_ownership_that_has_ended_does_not_count_for_the_next(bool livesOn) =>
+    public void A_slot_that_is_given_away_and_regained_is_unknown(bool livesOn) =>
         Pump.Run(async loop =>
         {
             var store = new MemoryStore();
@@ -59,7 +59,7 @@ public sealed class KnownSlotsMovesTests
         });
 
     [Fact]
-    public void A_process_that_starts_under_a_later_topology_knows_what_it_has_owned_all_the_time() =>
+    public void A_restart_under_a_later_topology_keeps_continuously_owned_slots_known() =>
         Pump.Run(async loop =>
         {
             var store = new MemoryStore();

@@ -28,7 +28,7 @@ public sealed class KnownSlotsTests
         });
 
     [Fact]
-    public void What_was_put_in_the_place_of_a_lost_record_and_is_lost_before_that_is_marked_as_whole_is_refilled_again() =>
+    public void A_refilled_record_that_is_lost_again_is_refilled_again() =>
         Run(async known =>
         {
             known.LoseRecord(K);
@@ -45,7 +45,7 @@ public sealed class KnownSlotsTests
         });
 
     [Fact]
-    public void What_was_merged_before_a_record_is_lost_again_does_not_count() =>
+    public void Merges_from_before_a_second_loss_do_not_count_towards_the_refill() =>
         Run(known =>
         {
             known.LoseRecord(K);
@@ -59,7 +59,7 @@ public sealed class KnownSlotsTests
 
     // No owner has the key, so the lost record is never replaced.
     [Fact]
-    public void A_lost_record_that_is_met_again_and_again_is_lost_once() =>
+    public void Finding_the_same_lost_record_again_does_not_restart_its_refill() =>
         Run(async known =>
         {
             known.LoseRecord(K);
@@ -74,7 +74,7 @@ public sealed class KnownSlotsTests
         });
 
     [Fact]
-    public void A_write_to_a_record_that_is_being_refilled_changes_nothing() =>
+    public void A_write_to_a_damaged_record_does_not_restart_its_refill() =>
         Run(async known =>
         {
             known.LoseRecord(K);
@@ -87,7 +87,7 @@ public sealed class KnownSlotsTests
         });
 
     [Fact]
-    public void A_record_is_marked_as_whole_only_if_it_is() =>
+    public void A_record_is_marked_as_whole_only_after_it_is_restored() =>
         Run(async known =>
         {
             var store = new FaultyStore(new MemoryStore());

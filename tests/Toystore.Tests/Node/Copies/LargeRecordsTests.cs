@@ -7,7 +7,7 @@ public sealed class LargeRecordsTests
     private readonly LargeRecords _records = new();
 
     [Fact]
-    public void The_last_length_that_was_read_counts_and_a_small_one_is_forgotten()
+    public void The_latest_length_is_cached_unless_the_record_is_small()
     {
         _records.Note("small", 100);
         _records.Note("large", 16 << 20);

@@ -13,7 +13,7 @@ public sealed class RangeReaderTests
 
     // The result must not depend on earlier reads or on the page size.
     [Fact]
-    public void Any_ranges_in_any_order_bring_what_a_scan_of_each_alone_would_bring() =>
+    public void Ranges_read_in_any_order_match_separate_scans() =>
         Gen.Select(Gen.Int[0, Slots - 1], Gen.ULong, Gen.ULong, Gen.Int[0, Slots], Gen.Int[1, 3000])
             .Array[1, 30]
             .Select(Gen.Int[0, 200], Gen.Bool)

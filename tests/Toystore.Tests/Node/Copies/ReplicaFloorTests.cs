@@ -21,7 +21,7 @@ public sealed class ReplicaFloorTests
     private static readonly ActorId B = new(new NodeId(8), 1);
 
     [Fact]
-    public void An_absent_key_is_known_as_far_as_the_floor_of_its_slot() =>
+    public void An_absent_key_has_the_floor_of_its_slot_as_its_context() =>
         Run(async world =>
         {
             await world.Floors.RaiseAsync([(S, new HybridTime(10))]);
@@ -31,7 +31,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void A_late_ghost_below_the_floor_is_rejected_and_one_above_it_is_not() =>
+    public void A_late_write_is_ignored_unless_it_is_above_the_floor() =>
         Run(async world =>
         {
             await world.Floors.RaiseAsync([(S, new HybridTime(10))]);
@@ -42,7 +42,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void What_is_read_is_read_under_the_floor() =>
+    public void A_read_applies_the_floor_of_the_slot_to_the_context() =>
         Run(async world =>
         {
             await world.MergeAsync(Written(A, 5).Merge(Written(B, 20)));
@@ -66,7 +66,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void A_record_that_is_not_whole_has_no_floor_but_its_own() =>
+    public void An_incomplete_record_does_not_get_the_floor_of_its_slot() =>
         Run(async world =>
         {
             await world.MergeAsync(Written(A, 5));
@@ -81,7 +81,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void Of_a_slot_whose_floor_is_lost_absence_proves_nothing() =>
+    public void An_absent_key_is_unknown_if_its_slot_has_lost_its_floor() =>
         Run(async world =>
         {
             var place = FloorRecords.PlaceOf(S.Index / FloorRecords.SlotsOfARow);
@@ -93,7 +93,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void Before_the_floors_are_read_nobody_is_told_what_is_absent() =>
+    public void A_read_waits_until_the_floors_are_loaded() =>
         Run(async world =>
         {
             await world.Floors.RaiseAsync([(S, new HybridTime(10))]);
@@ -138,7 +138,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void An_empty_record_whose_floor_is_above_the_slots_stays_until_that_has_come_up() =>
+    public void An_empty_record_stays_until_the_floor_of_the_slot_reaches_its_own() =>
         Run(async world =>
         {
             await world.MergeAsync(Container.Absent(new HybridTime(9)));
@@ -151,7 +151,7 @@ public sealed class ReplicaFloorTests
         });
 
     [Fact]
-    public void Stale_entries_are_swept_and_what_is_tidy_is_not_written() =>
+    public void A_sweep_removes_stale_context_entries_and_does_not_rewrite_a_clean_record() =>
         Run(async world =>
         {
             var first = Written(A, 5);

@@ -38,7 +38,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void Each_write_builds_on_the_one_before_although_that_is_not_on_the_disk_yet() =>
+    public void Each_write_builds_on_the_previous_one_before_that_reaches_the_disk() =>
         Run(
             async (replica, store, _) =>
             {
@@ -107,7 +107,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void What_was_made_of_a_value_is_refused_once_there_is_another() =>
+    public void A_write_computed_from_an_outdated_value_is_refused() =>
         Run(
             async (replica, _, _) =>
             {
@@ -121,7 +121,7 @@ public sealed class ReplicaTests
 
     // The context that covers the first try covers all earlier dots of this node.
     [Fact]
-    public void A_write_that_is_minted_again_takes_nothing_with_it_that_its_client_has_not_seen() =>
+    public void A_write_that_is_minted_again_erases_nothing_that_its_client_has_not_seen() =>
         Run(
             async (replica, _, _) =>
             {
@@ -198,7 +198,7 @@ public sealed class ReplicaTests
 
     // "b" was refused, but "c" was built on it and took it along to the disk: it must not count as refused.
     [Fact]
-    public void A_refused_write_that_a_later_one_takes_along_is_not_reported_as_refused() =>
+    public void A_refused_write_that_a_later_one_includes_is_not_reported_as_refused() =>
         Run(
             async (replica, store, _) =>
             {
@@ -235,7 +235,7 @@ public sealed class ReplicaTests
 
     // The next dot of the old actor would cover the lost one: by the time the key can be written again there must be a new one.
     [Fact]
-    public void A_write_that_is_lost_here_has_a_new_actor_in_place_before_the_key_can_be_written_again() =>
+    public void A_lost_write_switches_actors_before_the_key_can_be_written_again() =>
         Run(
             async (replica, store, mint) =>
             {
@@ -253,7 +253,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void A_merge_of_what_is_known_writes_nothing() =>
+    public void Merging_known_versions_writes_nothing() =>
         Run(
             async (replica, store, _) =>
             {
@@ -267,7 +267,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void Fsync_of_what_was_written_without_it_really_writes_again() =>
+    public void Merging_an_unsynced_write_with_fsync_writes_it_again() =>
         Run(
             async (replica, store, _) =>
             {
@@ -281,7 +281,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void Fsync_of_a_write_by_its_request_id_really_writes_again() =>
+    public void Retrying_an_unsynced_write_with_fsync_writes_it_again() =>
         Run(
             async (replica, store, _) =>
             {
@@ -297,7 +297,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void A_merge_of_what_is_on_its_way_to_the_disk_waits_for_a_write_of_its_own() =>
+    public void A_merge_of_a_pending_write_waits_for_its_own_disk_write() =>
         Run(
             async (replica, store, _) =>
             {
@@ -332,7 +332,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(StoreWrite.ReadOnly)]
     [InlineData(StoreWrite.Failed)]
-    public void What_can_be_read_from_a_store_that_takes_no_writes_is_not_vouched_for(StoreWrite writable) =>
+    public void An_unwritable_store_does_not_acknowledge_data_that_it_can_read(StoreWrite writable) =>
         Run(
             async (replica, store, _) =>
             {
@@ -348,7 +348,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void What_a_full_store_holds_it_vouches_for() =>
+    public void A_full_store_acknowledges_data_that_it_already_holds() =>
         Run(
             async (replica, store, _) =>
             {
@@ -362,7 +362,7 @@ public sealed class ReplicaTests
 
     // Found by the simulator: a write that failed at its sync was in the log that the next process opened on a full disk.
     [Fact]
-    public void What_a_store_shows_that_was_full_when_it_was_opened_is_not_vouched_for_until_it_takes_writes() =>
+    public void A_store_opened_on_a_full_disk_acknowledges_nothing_until_it_is_writable() =>
         Run(
             async (replica, store, mint) =>
             {
@@ -378,7 +378,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void A_write_over_a_record_that_the_disk_does_not_give_is_refused() =>
+    public void A_write_over_an_unreadable_record_is_refused() =>
         Run(
             async (replica, store, mint) =>
             {
@@ -398,7 +398,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_merge_into_a_record_that_the_disk_does_not_give_is_not_stored(bool completes) =>
+    public void A_merge_into_an_unreadable_record_is_not_stored(bool completes) =>
         Run(
             async (replica, store, _) =>
             {
@@ -417,7 +417,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(-1, true)]
     [InlineData(1, false)]
-    public void A_last_write_sent_again_is_the_same_unless_another_one_outdoes_it(int seconds, bool isSame) =>
+    public void A_retry_keeps_its_dot_unless_another_write_has_a_higher_one(int seconds, bool isSame) =>
         Run(
             async (replica, _, mint) =>
             {
@@ -473,7 +473,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_write_of_ours_that_is_not_here_any_more_means_a_new_actor_before_the_next_dot(bool isMerge) =>
+    public void Finding_one_of_its_own_writes_missing_makes_a_node_switch_actors(bool isMerge) =>
         Run(
             async (replica, store, mint) =>
             {
@@ -510,7 +510,7 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void A_last_value_is_read_from_memory_alone_unless_this_node_may_once_have_known_more() =>
+    public void The_last_value_is_read_from_memory_unless_the_node_may_have_lost_data() =>
         Run(
             async (replica, store, mint) =>
             {
@@ -546,7 +546,7 @@ public sealed class ReplicaTests
 
     // With a new actor for each write, the context of a key that cannot be repaired would grow without limit.
     [Fact]
-    public void A_key_that_is_not_known_costs_one_actor_and_not_one_per_write() =>
+    public void Writes_to_a_damaged_key_switch_actors_only_once() =>
         Run(
             async (replica, store, mint) =>
             {

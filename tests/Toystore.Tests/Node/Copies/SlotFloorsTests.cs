@@ -20,7 +20,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _records.DisposeAsync();
 
     [Fact]
-    public async Task A_floor_that_was_raised_is_seen_and_no_other()
+    public async Task Raising_a_floor_changes_only_that_slot()
     {
         var (floors, _, _) = await OpenAsync();
         Assert.True(await floors.RaiseAsync([(S, At(7))]));
@@ -41,7 +41,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_floor_does_not_sink()
+    public async Task A_floor_never_falls()
     {
         var (floors, _, _) = await OpenAsync();
         await floors.RaiseAsync([(S, At(7))]);
@@ -63,7 +63,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_floor_that_the_disk_refuses_is_none()
+    public async Task A_floor_does_not_rise_if_the_disk_refuses_it()
     {
         var (floors, _, store) = await OpenAsync();
         store.Rule = static _ => StoreWrite.Full;
@@ -75,7 +75,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Raises_that_overlap_all_hold()
+    public async Task Concurrent_raises_are_all_stored()
     {
         var (floors, _, store) = await OpenAsync();
         store.HoldWrites();
@@ -88,7 +88,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Those_who_wait_for_it_hear_of_a_rise_when_it_is_there()
+    public async Task Listeners_are_told_once_and_after_the_new_floor_is_visible()
     {
         var (floors, _, _) = await OpenAsync();
         var heard = new List<(Slot, HybridTime)>();
@@ -99,7 +99,7 @@ public sealed class SlotFloorsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_floor_that_the_disk_has_lost_is_not_taken_for_none_until_there_is_another_one()
+    public async Task A_damaged_floor_stays_marked_as_lost_until_it_is_raised_again()
     {
         var (floors, _, _) = await OpenAsync();
         await floors.RaiseAsync([(S, At(7)), (Other, At(8))]);

@@ -133,7 +133,7 @@ public sealed class TreeBuilderTests
         );
 
     [Fact]
-    public void A_scan_finds_what_is_untidy() =>
+    public void A_scan_finds_the_tombstones_to_sweep() =>
         Run(
             async (loop, disk) =>
             {

@@ -24,7 +24,7 @@ public sealed class UntidySlotsTests
     }
 
     [Fact]
-    public void A_note_after_a_sweep_counts_alone()
+    public void A_sweep_clears_the_earlier_notes_of_its_slot()
     {
         _untidy.Note(Noted, 0b11, new HybridTime(10));
         _ = _untidy.Take(Noted, new HybridTime(10));

@@ -19,7 +19,7 @@ public sealed class WritesOverKeptHintsTests
     private static readonly Key K = "k";
 
     [Fact]
-    public void A_write_on_top_of_what_was_kept_for_others_changes_the_tree_by_what_the_store_holds() =>
+    public void A_write_over_an_inherited_hint_keeps_the_tree_equal_to_the_store() =>
         Pump.Run(async loop =>
         {
             var (time, store, log) = (new NodeClock(loop), new FaultyStore(new MemoryStore()), new FakeLogger());

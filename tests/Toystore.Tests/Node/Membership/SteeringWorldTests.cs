@@ -61,7 +61,7 @@ public sealed class SteeringWorldTests
 
     // A node listens before it is ready. Until then, its atomic operations go to the next owner.
     [Fact]
-    public void Steps_go_on_while_a_node_is_stopped_and_started_again() =>
+    public void Atomic_operations_continue_while_a_node_is_stopped_and_started_again() =>
         Run(async world =>
         {
             var (victim, survivors) = (world.Nodes[2], world.Nodes.Where((_, i) => i != 2).ToList());

@@ -95,7 +95,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void It_goes_to_the_first_owner_whichever_node_was_asked() => TestCluster.Run(Five, async cluster =>
+    public void A_conditional_write_goes_to_the_leader_from_any_node() => TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3);
             for (var node = 0; node < 5; node++)
@@ -109,7 +109,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void When_the_first_owner_refuses_connections_the_next_one_does_it() => TestCluster.Run(Five, async cluster =>
+    public void The_next_owner_takes_over_if_the_leader_refuses_connections() => TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && !owners.Contains(0));
             cluster.Crash(3);
@@ -122,7 +122,7 @@ public sealed class ConditionalTests
     [InlineData(Passage.LoseReply)]
     [InlineData(Passage.BreakBefore)]
     [InlineData(Passage.BreakAfter)]
-    public void When_the_first_owner_does_not_answer_the_end_is_unknown_and_nobody_else_is_asked(Passage passage) =>
+    public void When_the_leader_does_not_answer_the_outcome_is_unknown_and_nobody_else_is_asked(Passage passage) =>
         TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && !owners.Contains(0));
@@ -133,7 +133,7 @@ public sealed class ConditionalTests
 
     // Another owner could miss the leader's write in flight, and then both writes would win.
     [Fact]
-    public void When_the_first_owner_cannot_hear_the_others_in_time_nobody_else_is_asked() => TestCluster.Run(Five, async cluster =>
+    public void When_the_leader_cannot_hear_the_others_in_time_nobody_else_is_asked() => TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && !owners.Contains(0));
             var owners = cluster.OwnersOf(key);
@@ -147,7 +147,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void When_the_first_owners_disk_is_full_nobody_takes_its_place() =>
+    public void When_the_leaders_disk_is_full_nobody_takes_its_place() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 1);
@@ -161,7 +161,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void It_reads_and_writes_by_majority_even_where_the_cluster_does_not() =>
+    public void A_conditional_write_uses_a_majority_even_if_R_and_W_are_smaller() =>
         TestCluster.Run(new ClusterShape(3, 3, 1, 1), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);
@@ -173,7 +173,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void One_that_waits_for_others_longer_than_it_may_is_overloaded_and_not_done() =>
+    public void A_conditional_write_that_times_out_in_the_queue_is_refused_as_overloaded() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);

@@ -32,7 +32,7 @@ public sealed class CounterTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void While_nodes_die_and_links_fail(int seed) =>
+    public void No_increment_is_lost_or_doubled_while_nodes_crash_and_links_fail(int seed) =>
         TestCluster.Run(
             new ClusterShape(Members: seed % 2 == 0 ? 3 : 5),
             async cluster =>
@@ -74,7 +74,7 @@ public sealed class CounterTests
     [Theory]
     [MemberData(nameof(Seeds))]
     [Slow]
-    public void While_the_owners_change_and_some_hear_of_it_later_than_others(int seed) =>
+    public void No_increment_is_lost_or_doubled_while_the_owners_change(int seed) =>
         TestCluster.Run(
             new ClusterShape(Members: 5),
             async cluster =>

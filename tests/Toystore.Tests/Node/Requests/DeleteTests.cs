@@ -7,7 +7,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class DeleteTests
 {
     [Fact]
-    public void A_delete_of_what_some_owners_hold_deleted_already_reaches_as_many_as_it_asks_for() =>
+    public void A_repeated_delete_still_reaches_W_owners() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);
@@ -20,7 +20,7 @@ public sealed class DeleteTests
         });
 
     [Fact]
-    public void A_delete_of_what_is_deleted_already_is_as_durable_as_it_asks_for() =>
+    public void A_repeated_delete_still_gets_the_requested_durability() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);
@@ -34,7 +34,7 @@ public sealed class DeleteTests
         });
 
     [Fact]
-    public void A_delete_of_what_nobody_holds_leaves_nothing() =>
+    public void Deleting_a_missing_key_leaves_no_record() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);

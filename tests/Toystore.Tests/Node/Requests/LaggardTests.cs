@@ -10,7 +10,7 @@ public sealed class LaggardTests
     private static readonly Key K = "key";
 
     [Fact]
-    public void Who_is_still_to_be_given_something_is_not_read_from_while_others_can_be() =>
+    public void An_owner_with_undelivered_hints_is_read_last() =>
         TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var (reader, away) = (cluster.OwnersOf(K)[0], cluster.OwnersOf(K)[2]);
@@ -28,7 +28,7 @@ public sealed class LaggardTests
         });
 
     [Fact]
-    public void Who_said_that_it_does_not_know_is_not_read_from_for_a_while() =>
+    public void An_owner_that_reported_lost_data_is_avoided_for_a_while() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, K, "v", w: 3);

@@ -89,7 +89,7 @@ public sealed class LastWriteTests
         });
 
     [Fact]
-    public void A_last_write_of_a_stand_in_is_above_what_the_only_owner_holds() =>
+    public void A_write_through_a_stand_in_wins_over_the_earlier_value_of_the_only_owner() =>
         TestCluster.RunBothWays(new ClusterShape(2, 1, 1, 1), async cluster =>
         {
             var key = await WriteAheadAsync(cluster);
@@ -111,7 +111,7 @@ public sealed class LastWriteTests
         });
 
     [Fact]
-    public void A_last_write_whose_coordinator_loses_the_slot_is_not_done_below_an_earlier_one() =>
+    public void A_write_is_unknown_if_its_slot_moves_while_an_earlier_one_has_a_higher_dot() =>
         TestCluster.Run(new ClusterShape(Members: 4) { BatchesSingleWrites = false }, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners.Contains(3), "lww:");
@@ -130,7 +130,7 @@ public sealed class LastWriteTests
         });
 
     [Fact]
-    public void A_retried_write_that_has_to_be_minted_anew_is_so() =>
+    public void A_write_with_a_request_id_wins_over_an_earlier_one_from_a_faster_clock() =>
         TestCluster.RunBothWays(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
@@ -147,7 +147,7 @@ public sealed class LastWriteTests
     // Of the owners that acknowledged the second write, only the retry's coordinator is reachable. It alone can tell that the first write
     // needs a new dot.
     [Fact]
-    public void A_retried_write_that_is_here_and_was_outdone_meanwhile_is_minted_anew() =>
+    public void A_retry_gets_a_new_dot_if_another_write_has_overtaken_its_first_try() =>
         TestCluster.RunBothWays(async cluster =>
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
@@ -170,7 +170,7 @@ public sealed class LastWriteTests
     // Two owners store b, and one is slow to acknowledge it. A client reads b and overwrites it with a. Only then does b reach the third
     // owner, which has a.
     [Fact]
-    public void A_write_that_was_read_is_not_brought_above_the_one_that_replaced_it() =>
+    public void A_slow_write_that_was_read_and_overwritten_does_not_come_back() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");

@@ -6,7 +6,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class LimitTests
 {
     [Fact]
-    public void Beyond_the_bound_of_requests_everything_is_overloaded_at_once_and_not_after() =>
+    public void Requests_are_refused_as_overloaded_only_while_the_limit_is_reached() =>
         TestCluster.RunBothWays(new ClusterShape { Set = options => options.RequestsMax = 2 }, async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
@@ -88,7 +88,7 @@ public sealed class LimitTests
         });
 
     [Fact]
-    public void A_key_that_is_none_and_a_content_type_that_is_too_long_are_refused() =>
+    public void An_empty_key_and_an_overlong_content_type_are_refused() =>
         TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<ReadOutcome.Invalid>(await cluster[0].GetAsync(default));

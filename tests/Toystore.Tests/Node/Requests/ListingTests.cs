@@ -33,7 +33,7 @@ public sealed class ListingTests
         });
 
     [Fact]
-    public void Deleted_and_expired_keys_are_not_listed_but_those_of_others_are() => TestCluster.Run(Five, async cluster =>
+    public void Deleted_and_expired_keys_are_not_listed() => TestCluster.Run(Five, async cluster =>
         {
             await FillAsync(cluster, 40);
             for (var i = 0; i < 40; i += 2)
@@ -51,7 +51,7 @@ public sealed class ListingTests
         });
 
     [Fact]
-    public void A_page_says_how_many_values_its_keys_have_and_until_when() => TestCluster.Run(Five, async cluster =>
+    public void A_page_has_the_value_count_and_expiry_of_each_key() => TestCluster.Run(Five, async cluster =>
         {
             var until = cluster.Time.GetUtcNow().AddHours(1);
             await cluster[0].PutAsync("cart", TestCluster.Value("bread"));
@@ -120,7 +120,7 @@ public sealed class ListingTests
         });
 
     [Fact]
-    public void A_listing_reads_nothing_where_all_is_deleted() =>
+    public void A_listing_reads_nothing_if_all_keys_are_deleted() =>
         TestCluster.Run(async cluster =>
         {
             foreach (var key in await FillAsync(cluster, 50))
@@ -222,7 +222,7 @@ public sealed class ListingTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void One_owner_that_missed_a_delete_does_not_bring_the_key_back_where_one_answers_reads(int asked) =>
+    public void An_owner_that_missed_a_delete_does_not_bring_the_key_back_when_R_is_1(int asked) =>
         TestCluster.Run(new ClusterShape(R: 1), async cluster =>
         {
             await cluster.PutAsync(0, "deleted", "v", w: 3);
@@ -252,7 +252,7 @@ public sealed class ListingTests
 
     // Each key's last write is on one owner only. A listing with R = 5 must find it, even though the listing node's own record is corrupt.
     [Fact]
-    public void A_corrupt_record_is_asked_for_at_as_many_owners_as_the_listing_asks() =>
+    public void A_corrupt_record_is_read_with_the_R_of_the_listing() =>
         TestCluster.Run(new ClusterShape(5, N: 5, R: 3, W: 3), async cluster =>
         {
             for (var holder = 1; holder < 5; holder++)
@@ -303,7 +303,7 @@ public sealed class ListingTests
         });
 
     [Fact]
-    public void What_makes_no_sense_is_refused() =>
+    public void An_invalid_limit_quorum_or_prefix_is_refused() =>
         TestCluster.Run(async cluster =>
         {
             Assert.IsType<ListOutcome.Invalid>(await cluster[0].ListAsync(new ListOptions { Limit = 0 }));

@@ -91,7 +91,7 @@ public sealed class MergingCounterTests
         });
 
     [Fact]
-    public void A_share_that_goes_on_after_a_step_has_taken_it_in_counts_once() => TestCluster.Run(Five, async cluster =>
+    public void A_share_that_grows_after_an_atomic_operation_absorbed_it_counts_once() => TestCluster.Run(Five, async cluster =>
         {
             var (larger, smaller) = await PartAsync(cluster, hasOwner: true);
             await AddAsync(cluster, smaller[0], 3);

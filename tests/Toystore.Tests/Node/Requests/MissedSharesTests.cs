@@ -24,7 +24,7 @@ public sealed class MissedSharesTests
         });
 
     [Fact]
-    public void A_write_after_a_quiet_time_is_kept_at_once() =>
+    public void A_write_after_an_idle_period_becomes_a_hint_at_once() =>
         RunAfterPromptOnes(async cluster =>
         {
             await cluster.PassAsync(600);
@@ -33,7 +33,7 @@ public sealed class MissedSharesTests
         });
 
     [Fact]
-    public void A_node_that_stops_keeps_what_waits() =>
+    public void A_stopping_node_stores_its_buffered_writes_as_hints() =>
         RunAfterPromptOnes(async cluster =>
         {
             var store = cluster.Nodes[0].Store;
@@ -43,7 +43,7 @@ public sealed class MissedSharesTests
         });
 
     [Fact]
-    public void Writes_beyond_16_MiB_do_not_wait_and_none_is_dropped() =>
+    public void Writes_beyond_16_MiB_are_not_buffered_and_none_is_dropped() =>
         RunAfterPromptOnes(async cluster =>
         {
             await WriteAsync(cluster, 1200, static number => $"lww:k{number}", bytes: 15_000);
@@ -55,7 +55,7 @@ public sealed class MissedSharesTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_write_takes_the_place_only_of_one_that_it_has_seen(bool hasSeen)
+    public void A_buffered_write_is_replaced_only_by_one_that_has_seen_it(bool hasSeen)
     {
         var first = Container.Empty.Put(new Sibling(DotOf(1), "1"u8.ToArray()), default);
         var second = Container.Empty.Put(new Sibling(DotOf(2), "2"u8.ToArray()), hasSeen ? first.Context : default);

@@ -20,7 +20,7 @@ public sealed class MovingSlotTests
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 
     [Fact]
-    public void A_write_is_done_when_w_of_both_sets_hold_it() =>
+    public void A_write_needs_W_old_owners_and_W_new_owners() =>
         Run(
             (cluster, key, stays) =>
             {
@@ -61,7 +61,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void A_coordinator_that_missed_the_move_goes_on_by_the_newer_document_and_writes_once() =>
+    public void A_coordinator_that_missed_the_move_adopts_the_newer_topology_and_writes_once() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -82,7 +82,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void A_write_whose_coordinator_owns_the_key_no_more_ends_at_those_who_do() =>
+    public void A_write_through_a_former_owner_reaches_the_current_owners() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -94,7 +94,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Where_w_owners_have_not_heard_of_the_move_either_the_write_is_done_and_the_coordinator_learns_of_it() =>
+    public void A_write_succeeds_and_its_coordinator_learns_of_a_move_that_only_one_owner_knows() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -111,7 +111,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void A_read_that_is_overtaken_starts_again() =>
+    public void A_read_restarts_if_the_topology_changes() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -129,7 +129,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void An_owner_that_is_behind_learns_before_it_answers() =>
+    public void An_outdated_owner_learns_the_topology_before_it_answers() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -141,7 +141,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void An_owner_that_cannot_learn_takes_nothing_and_the_others_are_enough() =>
+    public void A_write_succeeds_without_an_owner_that_cannot_learn_the_topology() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -155,7 +155,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void What_changes_of_other_slots_refuses_nothing() =>
+    public void Moves_of_other_slots_do_not_affect_requests() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -170,7 +170,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Of_two_conditional_writes_under_two_documents_one_wins() => TestCluster.RunBothWays(Five, async cluster =>
+    public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.RunBothWays(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
             var (begun, absent) = (Begun(cluster), new WriteOptions { Precondition = new Precondition.Absent() });
@@ -208,7 +208,7 @@ public sealed class MovingSlotTests
     [InlineData(1, false, false, true)]
     [InlineData(1, false, true, false)] // and that one has decided already
     [InlineData(2, true, false, false)] // and so may somebody have done in the document between
-    public void An_update_that_is_overtaken_goes_on_if_nobody_else_can_have_decided(
+    public void An_update_survives_a_topology_change_unless_another_leader_may_have_written(
         int documents,
         bool isSame,
         bool hasDecided,
@@ -269,7 +269,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void A_conditional_write_that_is_overtaken_before_anything_is_stored_begins_anew() =>
+    public void A_conditional_write_restarts_if_the_topology_changes_before_it_is_stored() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -283,7 +283,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void What_a_read_shows_the_new_owners_know_before() =>
+    public void A_read_waits_until_the_new_owners_have_its_value() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -305,7 +305,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Where_reads_promise_nothing_owners_that_differ_are_given_what_they_lack_all_the_same() =>
+    public void Read_repair_runs_during_a_move_even_if_the_quorums_do_not_overlap() =>
         TestCluster.RunBothWays(Five with { R = 2, W = 1 }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
@@ -321,7 +321,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void A_key_that_is_not_there_costs_a_read_nothing_more_while_it_moves() =>
+    public void Reading_a_missing_key_during_a_move_writes_nothing() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -334,7 +334,7 @@ public sealed class MovingSlotTests
 
     // The hint's target does not own the slot, so it goes to all current and future owners.
     [Fact]
-    public void A_hint_that_has_to_go_another_way_reaches_both_sets_of_owners() =>
+    public void A_hint_for_a_non_owner_goes_to_both_old_and_new_owners() =>
         Run(
             async (cluster, key, stays) =>
             {
@@ -373,7 +373,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Who_was_removed_is_asked_nothing_and_owed_nothing() =>
+    public void A_removed_member_gets_no_requests_and_no_hints() =>
         TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
@@ -392,7 +392,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void What_a_removed_member_sends_is_refused() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
+    public void Requests_from_a_removed_member_are_refused() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             cluster.Follow(cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.Remove(cluster.Nodes[4].Id)), [0, 1, 2, 3]);

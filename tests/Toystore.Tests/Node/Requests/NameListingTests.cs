@@ -11,7 +11,7 @@ public sealed class NameListingTests
 
     // Covers writes and deletes through any node, including ones that an owner missed.
     [Fact]
-    public void A_listing_by_name_is_what_a_store_in_memory_lists() =>
+    public void A_listing_by_name_matches_the_in_memory_store() =>
         Gen.Select(
                 Gen.Select(Gen.Int[0, 4], OneOf("a", "a/", "a/b", "a/b/c", "a/d", "b", "b//", "c/1", "c/2", "d"), Gen.Bool).Array[1, 25],
                 OneOf("", "a", "a/", "b/", "x"),

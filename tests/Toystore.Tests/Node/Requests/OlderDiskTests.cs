@@ -8,7 +8,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class OlderDiskTests
 {
     [Fact]
-    public void It_answers_neither_clients_nor_members_before_it_has_read_the_newest_topology() =>
+    public void A_rolled_back_node_answers_nobody_until_it_has_read_the_newest_topology() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "key", "a", w: 3);

@@ -38,7 +38,7 @@ public sealed class OnlyCopyBatchTests
     [InlineData(StoreWrite.Done, true)]
     [InlineData(StoreWrite.Full, false)]
     [InlineData(StoreWrite.Failed, true)]
-    public void Writes_of_one_key_build_on_each_other_and_end_alike(StoreWrite outcome, bool isLate) =>
+    public void Writes_of_one_key_build_on_each_other_and_share_an_outcome(StoreWrite outcome, bool isLate) =>
         Run(
             async (cluster, batch) =>
             {
@@ -68,7 +68,7 @@ public sealed class OnlyCopyBatchTests
 
     // The process may pause between adding a write and ending the batch, and the client may have written the key again since.
     [Fact]
-    public void Writes_whose_time_has_passed_since_they_joined_are_not_begun() =>
+    public void Writes_that_time_out_in_the_batch_do_not_begin() =>
         Run(
             async (cluster, batch) =>
             {
@@ -94,7 +94,7 @@ public sealed class OnlyCopyBatchTests
         );
 
     [Fact]
-    public void A_disk_that_hangs_keeps_nobody_waiting_for_longer_than_a_request_may_take() =>
+    public void A_hung_disk_does_not_delay_a_batch_past_its_timeout() =>
         Run(
             async (cluster, batch) =>
             {
@@ -145,7 +145,7 @@ public sealed class OnlyCopyBatchTests
 
     // Otherwise another write would build on what was there before, or a mark would rise above dots that are still to be stored.
     [Fact]
-    public void The_turns_of_keys_and_the_section_of_marks_are_held_until_the_store_has_the_writes() =>
+    public void A_batch_blocks_its_keys_and_the_mark_until_the_store_has_its_writes() =>
         Run(
             async (cluster, batch) =>
             {
@@ -202,7 +202,7 @@ public sealed class OnlyCopyBatchTests
 
     // Its dot was on its way, and the next one of the same actor would cover it.
     [Fact]
-    public void A_write_that_the_store_fails_to_take_costs_the_node_its_actor() =>
+    public void A_failed_write_makes_the_node_switch_actors() =>
         Run(
             async (cluster, batch) =>
             {

@@ -18,7 +18,7 @@ public sealed class OwnersNeededTests
     [InlineData(1, true, 2)]
     [InlineData(3, true, 3)]
     [InlineData(9, false, 3)]
-    public void A_settled_slot_has_one_set(int? asked, bool isStrict, int needed)
+    public void A_settled_slot_has_one_set_of_owners(int? asked, bool isStrict, int needed)
     {
         var owners = OwnersNeeded.Of(Snapshot(Settled), Slot, asked, isStrict);
         Assert.Equal((3, needed, 0, 0), (owners.Old.Count, owners.OfOld, owners.New.Count, owners.OfNew));
@@ -26,7 +26,7 @@ public sealed class OwnersNeededTests
     }
 
     [Fact]
-    public void Of_a_slot_that_moves_w_of_each_set_are_needed()
+    public void A_moving_slot_needs_W_owners_of_each_set()
     {
         var owners = OwnersNeeded.Of(Snapshot(Moving), Slot);
         Assert.Equal((3, 2, 3, 2), (owners.Old.Count, owners.OfOld, owners.New.Count, owners.OfNew));
@@ -44,14 +44,14 @@ public sealed class OwnersNeededTests
     [InlineData(1, new[] { 2, 4 })]
     [InlineData(0, new[] { 2, 3, 4, 5 })]
     [InlineData(1, new[] { 0, 2, 3 })]
-    public void Whoever_is_missing_is_counted_where_it_counts_most(int missing, int[] there)
+    public void Missing_is_the_fewest_members_that_complete_both_quorums(int missing, int[] there)
     {
         var needed = new OwnersNeeded(Set(0, 1, 2, 3), 2, Set(0, 1, 4, 5), 2);
         Assert.Equal(missing, needed.Missing(Set(there)));
     }
 
     [Fact]
-    public void A_settled_slot_misses_what_it_has_too_few_of()
+    public void Missing_is_the_shortfall_from_W_for_a_settled_slot()
     {
         Assert.Equal(1, OwnersNeeded.Any(3, 2).Missing(Set(1)));
         Assert.Equal(0, OwnersNeeded.Any(3, 2).Missing(Set(0, 1, 2)));

@@ -19,7 +19,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void An_answer_that_comes_after_its_read_has_ended_is_no_part_of_the_next_one() =>
+    public void A_late_answer_does_not_leak_into_the_next_read() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "b", "of b");
@@ -35,7 +35,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void Owners_that_differ_are_merged_and_the_result_is_on_w_disks_before_it_is_given_out() =>
+    public void Differing_copies_are_merged_and_stored_by_W_owners_before_the_read_returns() =>
         TestCluster.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
@@ -52,7 +52,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void What_cannot_be_written_back_is_not_given_out() =>
+    public void A_value_that_cannot_be_written_back_is_not_returned() =>
         TestCluster.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
@@ -66,7 +66,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void A_stale_owner_that_cannot_be_mended_is_made_up_for_by_another() =>
+    public void Read_repair_uses_another_owner_if_the_stale_one_refuses() =>
         TestCluster.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
@@ -89,7 +89,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void A_read_of_fewer_owners_than_promise_anything_does_not_wait_for_the_write_back() =>
+    public void A_read_does_not_wait_for_the_write_back_if_the_quorums_do_not_overlap() =>
         TestCluster.Run(new ClusterShape(3, 3, 2, 1), async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
@@ -99,7 +99,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void An_owner_that_gets_lost_after_its_digest_is_replaced_by_another() =>
+    public void An_owner_that_fails_after_its_digest_is_replaced_by_another() =>
         TestCluster.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
@@ -111,7 +111,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void Too_few_owners_are_unavailable_and_say_how_many_answered() =>
+    public void A_read_without_a_quorum_reports_how_many_owners_answered() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Crash(1);
@@ -135,7 +135,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void A_late_owner_is_made_up_for_by_one_more_after_the_delay() =>
+    public void A_read_asks_another_owner_after_the_hedging_delay() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
@@ -148,7 +148,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void One_read_in_twenty_asks_one_more_soon_and_the_others_when_a_quarter_of_their_time_has_gone() =>
+    public void One_read_in_twenty_hedges_early_and_the_rest_after_a_quarter_of_the_timeout() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
@@ -169,7 +169,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void A_read_of_the_wrong_number_of_owners_is_refused_with_a_reason() => TestCluster.Run(new ClusterShape(2), async cluster =>
+    public void An_invalid_R_is_refused_with_a_reason() => TestCluster.Run(new ClusterShape(2), async cluster =>
         {
             foreach (var r in new[] { -1, 0, 3 })
             {

@@ -11,7 +11,7 @@ public sealed class ReadWriteTests
     private static readonly ClusterShape Five = new(Members: 5);
 
     [Fact]
-    public void What_is_written_through_any_node_is_read_through_any_other() => TestCluster.RunBothWays(Five, async cluster =>
+    public void A_write_through_any_node_is_readable_through_any_other() => TestCluster.RunBothWays(Five, async cluster =>
         {
             for (var writer = 0; writer < 5; writer++)
             {
@@ -25,7 +25,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void What_is_deleted_through_any_node_is_gone_at_every_other() => TestCluster.RunBothWays(Five, async cluster =>
+    public void A_delete_through_any_node_is_visible_through_every_other() => TestCluster.RunBothWays(Five, async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -60,7 +60,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void Deleting_what_never_was_is_done_and_leaves_no_record() =>
+    public void Deleting_a_key_that_never_existed_succeeds_and_leaves_no_record() =>
         TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync("nothing"));
@@ -70,7 +70,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void Blind_puts_stand_beside_each_other() =>
+    public void Blind_puts_become_siblings() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
@@ -122,7 +122,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void A_writer_that_goes_on_with_its_own_context_replaces_its_own_write() =>
+    public void A_writer_that_reuses_its_own_context_replaces_its_own_write() =>
         TestCluster.RunBothWays(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "a");
@@ -229,7 +229,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void An_empty_value_is_a_value() =>
+    public void An_empty_value_differs_from_a_missing_one() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "");
@@ -237,7 +237,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void With_one_owner_down_everything_goes_on() =>
+    public void Requests_succeed_with_one_owner_down() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
@@ -283,7 +283,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void Of_two_members_one_alone_cannot_answer_by_majority_but_can_be_asked_for_less() =>
+    public void One_of_two_members_can_answer_alone_only_with_a_smaller_quorum() =>
         TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");

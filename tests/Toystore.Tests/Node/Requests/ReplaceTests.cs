@@ -41,7 +41,7 @@ public sealed class ReplaceTests
 
     // The retry's coordinator has read the sibling, but has not replaced it.
     [Fact]
-    public void The_answer_to_a_retry_shows_nothing_that_stands_beside_the_write() =>
+    public void The_context_returned_by_a_retry_does_not_cover_siblings() =>
         TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
@@ -57,7 +57,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void A_retry_through_another_owner_replaces_nothing_that_has_come_beside_the_write() =>
+    public void A_retry_through_another_owner_does_not_replace_newer_siblings() =>
         TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
@@ -110,7 +110,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void A_write_with_a_context_replaces_what_that_shows_and_no_more() =>
+    public void A_write_with_a_context_replaces_only_the_versions_in_it() =>
         TestCluster.RunBothWays(async cluster =>
         {
             var empty = TestCluster.ContextOf(await cluster[0].GetAsync(Key));
@@ -122,7 +122,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void A_delete_removes_what_there_is_and_leaves_no_record_where_there_is_nothing() =>
+    public void A_delete_removes_all_values_and_leaves_no_record_for_a_missing_key() =>
         TestCluster.RunBothWays(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Key));
@@ -136,7 +136,7 @@ public sealed class ReplaceTests
 
     // Redis commands write this way.
     [Fact]
-    public void A_last_write_leaves_nothing_beside_it() =>
+    public void A_last_write_leaves_no_siblings() =>
         TestCluster.RunBothWays(async cluster =>
         {
             var options = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
@@ -148,7 +148,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void An_owner_that_does_not_answer_holds_nobody_up_and_what_the_others_hold_is_replaced() =>
+    public void A_silent_owner_does_not_keep_a_write_from_replacing_the_values_of_the_others() =>
         TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(1, Key, "old", w: 3);
@@ -159,7 +159,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void The_retry_of_an_unknown_write_does_not_replace_what_was_written_with_it_before_their_eyes() =>
+    public void The_retry_of_an_unknown_write_does_not_replace_a_write_that_built_on_it() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
@@ -187,7 +187,7 @@ public sealed class ReplaceTests
 
     // The other owners hold another value, and one of them says so with a digest before it is known that the last one does not answer.
     [Fact]
-    public void What_an_owner_holds_is_replaced_although_another_one_cannot_be_asked() =>
+    public void The_value_of_one_owner_is_replaced_even_if_another_is_unreachable() =>
         TestCluster.RunBothWays(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "old", w: 3);

@@ -8,7 +8,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class RequestBatchTests
 {
     [Fact]
-    public void What_another_owner_holds_as_well_is_shown() =>
+    public void A_read_is_confirmed_if_another_owner_has_the_same_copy() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "a", "1");
@@ -21,7 +21,7 @@ public sealed class RequestBatchTests
         });
 
     [Fact]
-    public void What_the_others_have_replaced_meanwhile_is_not_shown() =>
+    public void A_read_of_a_stale_copy_is_not_confirmed() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "lww:a", "old");
@@ -36,7 +36,7 @@ public sealed class RequestBatchTests
         });
 
     [Fact]
-    public void An_owner_that_does_not_answer_holds_nobody_up_for_long() =>
+    public void A_silent_owner_does_not_delay_a_batch_for_long() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "a", "1");

@@ -21,7 +21,7 @@ public sealed class RequestIdTests
         });
 
     [Fact]
-    public void A_write_whose_end_was_unknown_shows_once_when_it_is_sent_again_elsewhere() =>
+    public void A_write_with_an_unknown_outcome_shows_once_after_a_retry_elsewhere() =>
         TestCluster.Run(async cluster =>
         {
             var options = new WriteOptions { RequestId = Id };
@@ -52,7 +52,7 @@ public sealed class RequestIdTests
         });
 
     [Fact]
-    public void A_write_sent_again_counts_copies_anew() =>
+    public void A_retry_reaches_the_owners_that_the_first_try_missed() =>
         TestCluster.Run(async cluster =>
         {
             var options = new WriteOptions { RequestId = Id, W = 3 };
@@ -78,7 +78,7 @@ public sealed class RequestIdTests
 
     // Found by a random history. The second try finds the first one's dot, and another write beside it that had not seen it.
     [Fact]
-    public void A_conditional_write_sent_again_does_not_replace_what_has_come_beside_it() =>
+    public void A_retried_conditional_write_does_not_replace_newer_siblings() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);

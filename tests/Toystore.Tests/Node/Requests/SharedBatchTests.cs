@@ -63,7 +63,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void A_node_with_an_empty_disk_writes_nothing_on_the_word_of_its_own_copy() =>
+    public void A_node_with_an_empty_disk_batches_no_writes_until_it_is_refilled() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(1, Keys[0], "1", w: 3);
@@ -152,7 +152,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void A_write_that_one_owner_refuses_goes_on_alone() =>
+    public void A_write_that_one_owner_refuses_is_retried_alone() =>
         TestCluster.Run(async cluster =>
         {
             foreach (var other in (int[])[1, 2])
@@ -168,7 +168,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void A_disk_that_hangs_holds_nobody_up_while_the_others_write() =>
+    public void A_hung_disk_does_not_delay_writes_that_the_other_owners_store() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Nodes[0].Store.HoldWrites();
@@ -181,7 +181,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void An_owner_that_may_have_lost_the_last_write_does_not_name_it() =>
+    public void An_owner_that_may_have_lost_the_last_write_does_not_report_it() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(1, Keys[1], "lost", w: 3);
@@ -194,7 +194,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void Of_writes_that_arrive_together_each_is_judged_by_the_topology_of_its_own_slot() =>
+    public void Each_write_in_a_message_is_checked_against_the_topology_of_its_own_slot() =>
         TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var (same, changed) = (cluster.KeyWhere(owners => !owners.Contains(3)), cluster.KeyWhere(owners => owners.Contains(3)));
@@ -221,7 +221,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void A_write_that_is_not_plain_after_all_is_stored_whole_and_nonsense_is_refused() =>
+    public void A_batched_write_keeps_its_request_id_and_a_malformed_one_is_refused() =>
         TestCluster.Run(async cluster =>
         {
             var request = new Guid("00000000-0000-0000-0000-000000000007");
@@ -242,7 +242,7 @@ public sealed class SharedBatchTests
     [Theory]
     [InlineData(Durability.Os)]
     [InlineData(Durability.Fsync)]
-    public void A_plain_write_that_arrives_alone_is_answered_alone_and_as_its_disk_has_taken_it(Durability durability) =>
+    public void A_single_plain_write_is_answered_with_the_outcome_of_its_disk_write(Durability durability) =>
         TestCluster.Run(async cluster =>
         {
             Assert.IsType<PeerReply.Stored>(await SendAsync(Store(cluster, "k")));
@@ -278,7 +278,7 @@ public sealed class SharedBatchTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void With_an_owner_that_is_down_writes_stay_in_batches_and_are_kept_for_it(int members) =>
+    public void Writes_stay_batched_and_become_hints_while_an_owner_is_down(int members) =>
         TestCluster.Run(new ClusterShape(members), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(0) && owners.Contains(2), "lww:");
@@ -295,7 +295,7 @@ public sealed class SharedBatchTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void With_an_owner_that_is_needed_and_not_up_each_key_is_written_by_itself(bool isDown) =>
+    public void Writes_are_not_batched_while_a_required_owner_is_not_up(bool isDown) =>
         TestCluster.Run(new ClusterShape(W: 3), cluster =>
         {
             cluster.Link(0, 2).Believed = isDown ? PeerState.Refusing : PeerState.Suspect;

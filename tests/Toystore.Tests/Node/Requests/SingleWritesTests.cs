@@ -75,7 +75,7 @@ public sealed class SingleWritesTests
         });
 
     [Fact]
-    public void The_context_of_the_answer_replaces_the_write_and_nothing_beside_it() =>
+    public void The_returned_context_covers_the_write_but_not_its_siblings() =>
         TestCluster.Run(async cluster =>
         {
             var first = await cluster.PutAsync(0, "k", "1");
@@ -132,7 +132,7 @@ public sealed class SingleWritesTests
     [InlineData(30, 1)]
     [InlineData(10, 2)]
     [Integration]
-    public async Task Writes_of_one_round_reach_the_store_together_unless_their_timeouts_or_kinds_differ(int secondsOfLast, int batches)
+    public async Task Writes_of_one_loop_iteration_reach_the_store_together_unless_their_timeouts_or_kinds_differ(int secondsOfLast, int batches)
     {
         var (store, cancel) = (new FaultyStore(new MemoryStore()), TestContext.Current.CancellationToken);
         var options = new ToystoreOptions

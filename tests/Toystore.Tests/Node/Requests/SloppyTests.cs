@@ -35,7 +35,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void An_owner_that_turns_out_to_be_unreachable_is_replaced_then() =>
+    public void An_owner_found_unreachable_during_a_write_gets_a_stand_in() =>
         Run(
             async (cluster, at) =>
             {
@@ -134,7 +134,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void The_stand_in_of_an_owner_that_is_merely_slow_does_not_count_and_keeps_it_all_the_same() =>
+    public void A_slow_owner_gets_a_hint_that_does_not_count_towards_W() =>
         Run(
             async (cluster, at) =>
             {
@@ -161,7 +161,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void What_was_not_done_is_kept_for_nobody() =>
+    public void A_write_that_was_not_done_leaves_no_hints() =>
         Run(
             async (cluster, at) =>
             {
@@ -200,7 +200,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void A_conditional_write_is_strict_always() =>
+    public void A_conditional_write_is_always_strict() =>
         Run(
             async (cluster, at) =>
             {
@@ -214,7 +214,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void With_nobody_to_stand_in_the_coordinator_keeps_it_itself_and_that_counts_for_nothing() =>
+    public void Without_a_stand_in_the_coordinator_keeps_a_hint_that_does_not_count_towards_W() =>
         TestCluster.RunBothWays(async cluster =>
         {
             cluster.Crash(2);
@@ -229,7 +229,7 @@ public sealed class SloppyTests
         });
 
     [Fact]
-    public void A_healthy_cluster_sends_no_more_than_it_did() =>
+    public void A_healthy_cluster_sends_no_extra_messages_and_keeps_no_hints() =>
         Run(
             async (cluster, at) =>
             {
@@ -257,7 +257,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void A_read_whose_owners_differ_says_so_when_a_stand_in_was_given_what_it_shows() =>
+    public void A_read_reports_the_stand_in_that_took_its_write_back() =>
         Run(
             async (cluster, at) =>
             {
@@ -276,7 +276,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void That_stand_ins_have_nothing_is_no_answer() =>
+    public void A_stand_in_without_a_hint_does_not_count_towards_R() =>
         Run(
             async (cluster, at) =>
             {
@@ -288,7 +288,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void A_value_that_only_a_stand_in_has_is_shown_and_given_to_the_owners_that_are_there() =>
+    public void A_value_that_only_a_stand_in_has_is_returned_and_written_to_the_live_owners() =>
         Run(
             async (cluster, at) =>
             {
@@ -379,7 +379,7 @@ public sealed class SloppyTests
         );
 
     [Fact]
-    public void A_deleted_key_is_deleted_past_dead_owners_too() =>
+    public void A_delete_works_while_owners_are_dead() =>
         Run(
             async (cluster, at) =>
             {

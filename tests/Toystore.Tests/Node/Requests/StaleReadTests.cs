@@ -20,7 +20,7 @@ public sealed class StaleReadTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void One_owner_answers_through_every_node_of_its_side_and_says_so(int owner) => TestCluster.Run(Five, async cluster =>
+    public void One_owner_answers_through_every_node_of_its_side_and_the_answer_is_marked_stale(int owner) => TestCluster.Run(Five, async cluster =>
         {
             foreach (var node in await FillAndCutAsync(cluster, owner))
             {
@@ -45,7 +45,7 @@ public sealed class StaleReadTests
         });
 
     [Fact]
-    public void Without_the_setting_such_reads_fail() => TestCluster.Run(Five with { Set = null }, async cluster =>
+    public void Reads_without_a_quorum_fail_unless_stale_reads_are_enabled() => TestCluster.Run(Five with { Set = null }, async cluster =>
         {
             foreach (var node in await FillAndCutAsync(cluster))
             {

@@ -28,7 +28,7 @@ public sealed class TrafficTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Requests_keep_their_promises_while_slots_move(int seed) =>
+    public void Requests_keep_their_guarantees_while_slots_move(int seed) =>
         TestCluster.Run(new ClusterShape(Members: 5), cluster => new Traffic(cluster, new Random(seed)).RunAsync(), seed);
 
     private sealed class Traffic(TestCluster cluster, Random random)

@@ -13,7 +13,7 @@ public sealed class UnknowingTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_corrupt_record_never_hides_a_value_and_is_given_back_by_a_read(int reader) =>
+    public void A_corrupt_record_never_hides_a_value_and_is_repaired_by_a_read(int reader) =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -28,7 +28,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_record_that_the_disk_does_not_give_is_left_as_it_is_and_the_others_answer() =>
+    public void An_unreadable_record_is_left_alone_and_the_other_owners_answer() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -41,7 +41,7 @@ public sealed class UnknowingTests
 
     // If each owner overwrote a record that it briefly could not read, no owner would be left with the first value.
     [Fact]
-    public void Owners_that_cannot_read_a_record_one_after_another_do_not_lose_what_is_in_it() =>
+    public void Read_errors_at_one_owner_after_another_lose_no_value() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "kept", w: 3);
@@ -56,7 +56,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_write_that_no_owner_can_add_to_what_it_holds_is_not_done() =>
+    public void A_write_is_not_done_if_no_owner_can_read_the_record() =>
         TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
@@ -70,7 +70,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void An_owner_that_does_not_know_does_not_count_towards_r() =>
+    public void An_owner_with_a_lost_record_does_not_count_towards_R() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -80,7 +80,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_read_of_all_owners_heals_the_one_that_does_not_know_and_then_counts_it() =>
+    public void A_read_of_all_owners_repairs_a_lost_record_and_then_counts_its_owner() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -90,7 +90,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void With_two_members_the_other_ones_copy_is_enough_to_give_a_record_back() =>
+    public void With_two_members_one_copy_is_enough_to_repair_a_record() =>
         TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
@@ -101,7 +101,7 @@ public sealed class UnknowingTests
 
     // N - W + 1 = 2 others must have been heard: one alone may have missed what W owners acknowledged.
     [Fact]
-    public void With_too_few_others_it_still_does_not_know_but_keeps_what_it_was_given() =>
+    public void A_record_repaired_from_too_few_owners_keeps_the_data_but_stays_incomplete() =>
         TestCluster.RunBothWays(async cluster =>
         {
             cluster.Crash(2);
@@ -118,7 +118,7 @@ public sealed class UnknowingTests
 
     // Otherwise two damaged owners would each wait forever for the other's repair.
     [Fact]
-    public void Where_too_many_do_not_know_what_all_of_them_still_have_is_what_there_is() =>
+    public void Two_corrupt_copies_are_repaired_once_all_owners_answer() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -134,7 +134,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void But_one_that_cannot_be_read_this_time_may_have_more() =>
+    public void A_repair_waits_for_an_owner_whose_record_is_temporarily_unreadable() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(1, "k", "v", w: 3);
@@ -157,7 +157,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_write_to_a_key_that_is_not_known_leaves_it_unknown() =>
+    public void A_write_over_a_corrupt_record_leaves_it_incomplete() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -169,7 +169,7 @@ public sealed class UnknowingTests
 
     // The owner stores a write after the others were asked, and loses it before their answer is here.
     [Fact]
-    public void A_record_that_is_lost_again_is_not_whole_with_what_was_read_before() =>
+    public void A_record_that_is_lost_again_is_not_completed_by_an_earlier_read() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
@@ -210,7 +210,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void Nor_does_one_after_another_owner_has_written_there_meanwhile() =>
+    public void A_blind_put_erases_nothing_after_another_owner_wrote_over_the_corrupt_record() =>
         TestCluster.RunBothWays(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);

@@ -21,7 +21,7 @@ public sealed class UpdateTests
         });
 
     [Fact]
-    public void A_swap_tells_what_was_there_and_a_condition_holds_for_it() =>
+    public void A_swap_returns_the_old_value_and_respects_its_precondition() =>
         TestCluster.Run(async cluster =>
         {
             var swap = new Update.Swap(TestCluster.Value("new"));
@@ -35,7 +35,7 @@ public sealed class UpdateTests
         });
 
     [Fact]
-    public void What_cannot_be_changed_stays_as_it_is() =>
+    public void A_refused_update_leaves_the_value_unchanged() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "word");
@@ -50,7 +50,7 @@ public sealed class UpdateTests
         });
 
     [Fact]
-    public void Of_concurrent_values_none_is_dropped() =>
+    public void An_update_of_a_key_with_siblings_is_refused_and_drops_none() =>
         TestCluster.Run(async cluster =>
         {
             await cluster[0].PutAsync("k", TestCluster.Value("1"));
@@ -63,7 +63,7 @@ public sealed class UpdateTests
         });
 
     [Fact]
-    public void A_value_beside_a_later_delete_is_not_there_for_who_reads_the_last_write() =>
+    public void A_sibling_of_a_later_delete_counts_as_absent_under_last_write_wins() =>
         TestCluster.Run(async cluster =>
         {
             var seen = await cluster.PutAsync(0, "k", "old");

@@ -45,7 +45,7 @@ public sealed class WriteOutcomeTests
 
     [Theory]
     [MemberData(nameof(Mixtures), DisableDiscoveryEnumeration = true)]
-    public void Every_mixture_of_answers_is_reported_as_what_it_is(Fate here, Fate one, Fate other, int w) =>
+    public void Every_combination_of_owner_replies_gives_a_truthful_outcome(Fate here, Fate one, Fate other, int w) =>
         TestCluster.RunBothWays(async cluster =>
         {
             Fate[] fates = [here, one, other];
@@ -94,7 +94,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void It_is_not_done_before_w_owners_have_it_on_disk() =>
+    public void A_write_is_not_done_before_W_owners_have_it_on_disk() =>
         TestCluster.RunBothWays(async cluster =>
         {
             foreach (var node in cluster.Nodes)
@@ -134,7 +134,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void With_full_disks_everywhere_it_is_not_done_and_says_why() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+    public void A_write_is_refused_with_the_reason_when_all_disks_are_full() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -173,7 +173,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_read_only_disk_is_named_as_such() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
+    public void A_refusal_names_a_read_only_disk_as_its_reason() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
         {
             cluster.Nodes[0].Store.Writable = StoreWrite.ReadOnly;
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.ReadOnly;

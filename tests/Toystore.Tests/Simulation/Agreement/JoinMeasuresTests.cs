@@ -7,7 +7,7 @@ public sealed class JoinMeasuresTests
 {
     [Fact]
     [Slow]
-    public void All_have_a_new_topology_soon_and_nobody_sends_it_to_all()
+    public void A_new_topology_spreads_quickly_without_any_member_sending_it_to_all()
     {
         var figures = JoinMeasures.Join(seed: 1, members: 100, new JoinTrouble("quiet"));
         Assert.InRange(figures.All, TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(2));
@@ -19,7 +19,7 @@ public sealed class JoinMeasuresTests
 
     [Fact]
     [Slow]
-    public void Members_that_are_down_and_a_bad_network_hold_nobody_up_for_long()
+    public void A_new_topology_spreads_despite_dead_members_and_packet_loss()
     {
         var trouble = new JoinTrouble("bad")
         {

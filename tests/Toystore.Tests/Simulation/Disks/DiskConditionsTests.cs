@@ -22,7 +22,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void What_waits_shares_one_sync() =>
+    public void Queued_writes_share_one_sync() =>
         DiskWorld.Run(async world =>
         {
             (world.Conditions.Write, world.Conditions.Sync) = (default, new Latency(TimeSpan.FromMilliseconds(10), default));
@@ -48,7 +48,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_write_that_hangs_goes_on_when_that_is_lifted_and_reads_go_on_meanwhile() =>
+    public void A_hung_write_resumes_when_released_and_does_not_block_reads() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -64,7 +64,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_read_that_hangs_goes_on_when_that_is_lifted() =>
+    public void A_hung_read_resumes_when_released() =>
         DiskWorld.Run(async world =>
         {
             (world.Conditions.ReadsFromMemory, world.Conditions.ReadsHang) = (0, true);
@@ -76,7 +76,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_full_disk_takes_what_makes_room_and_what_the_node_knows_of_itself() =>
+    public void A_full_disk_accepts_system_records_and_writes_that_free_space() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -96,7 +96,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_disk_without_any_room_takes_nothing_until_there_is_some() =>
+    public void A_disk_without_a_reserve_refuses_all_writes_until_space_is_freed() =>
         DiskWorld.Run(async world =>
         {
             world.Conditions.Room = Room.None;
@@ -108,7 +108,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_read_only_disk_serves_reads_and_is_taken_up_again_when_asked_for_its_state() =>
+    public void A_read_only_disk_serves_reads_and_recovers_when_its_state_is_polled() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -129,7 +129,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_write_whose_sync_met_a_read_only_disk_is_failed_and_comes_up_in_the_next_life() =>
+    public void A_write_whose_sync_hits_a_read_only_disk_fails_but_appears_after_a_restart() =>
         DiskWorld.Run(async world =>
         {
             world.Conditions.Sync = new Latency(TimeSpan.FromMilliseconds(10), default);
@@ -150,7 +150,7 @@ public sealed class DiskConditionsTests
     [InlineData(1, Durability.Fsync)]
     [InlineData(0, Durability.Os)]
     [InlineData(1, Durability.Os)]
-    public void A_write_that_failed_is_not_seen_in_this_life_and_may_be_in_the_next(int stays, Durability durability) =>
+    public void A_failed_write_is_invisible_but_may_appear_after_a_restart(int stays, Durability durability) =>
         DiskWorld.Run(async world =>
         {
             (world.Conditions.WriteErrors, world.Conditions.FailedWritesStay) = (1, stays);
@@ -187,7 +187,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void Beyond_the_bound_on_what_waits_writes_are_refused_at_once_and_not_written() =>
+    public void Writes_beyond_the_queue_limit_are_refused_at_once() =>
         DiskWorld.Run(async world =>
         {
             world.Conditions.QueueBatchesMax = 2;
@@ -200,7 +200,7 @@ public sealed class DiskConditionsTests
         });
 
     [Fact]
-    public void A_batch_over_shards_of_which_one_failed_is_failed() =>
+    public void A_batch_fails_if_one_of_its_shards_fails() =>
         DiskWorld.Run(
             async world =>
             {

@@ -46,7 +46,7 @@ public sealed class DiskDamageTests
         });
 
     [Fact]
-    public void Damage_reaches_what_is_at_rest_and_not_a_newer_version_that_is_not() =>
+    public void Damage_affects_synced_records_but_not_newer_unsynced_versions() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -60,7 +60,7 @@ public sealed class DiskDamageTests
         });
 
     [Fact]
-    public void A_disk_rolled_back_has_what_it_had_then() =>
+    public void A_rolled_back_disk_has_its_earlier_content() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();

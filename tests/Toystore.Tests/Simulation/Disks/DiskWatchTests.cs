@@ -10,7 +10,7 @@ namespace Toystore.Tests.Simulation.Disks;
 public sealed class DiskWatchTests
 {
     [Fact]
-    public void An_os_write_is_heard_of_twice_and_a_synced_one_once() =>
+    public void An_unsynced_write_is_reported_twice_and_a_synced_one_once() =>
         DiskWorld.Run(async world =>
         {
             var watch = Watch(world.Disk);
@@ -21,7 +21,7 @@ public sealed class DiskWatchTests
         });
 
     [Fact]
-    public void A_dropped_slot_is_heard_of_as_the_deletes_that_it_is() =>
+    public void A_dropped_slot_is_reported_as_deletes() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -33,7 +33,7 @@ public sealed class DiskWatchTests
         });
 
     [Fact]
-    public void What_power_took_is_heard_of_as_lost_or_as_synced() =>
+    public void A_power_loss_reports_each_unsynced_write_as_lost_or_synced() =>
         DiskWorld.Run(async world =>
         {
             var watch = Watch(world.Disk);
@@ -48,7 +48,7 @@ public sealed class DiskWatchTests
         });
 
     [Fact]
-    public void Damage_and_replacement_are_heard_of() =>
+    public void Damage_and_replacement_are_reported() =>
         DiskWorld.Run(async world =>
         {
             await Put(world.Open(), At(0, 0), 1);
@@ -60,7 +60,7 @@ public sealed class DiskWatchTests
         });
 
     [Fact]
-    public void What_is_heard_adds_up_to_what_is_there_and_to_what_is_on_the_platter()
+    public void Replaying_the_events_gives_the_visible_and_the_synced_records()
     {
         for (var seed = 0UL; seed < 30; seed++)
         {
@@ -80,7 +80,7 @@ public sealed class DiskWatchTests
     }
 
     [Fact]
-    public void The_same_seed_comes_out_the_same_and_another_does_not()
+    public void Disk_events_are_determined_by_the_seed()
     {
         Assert.Equal(Storm(3), Storm(3));
         Assert.NotEqual(Storm(3), Storm(4));
@@ -103,7 +103,7 @@ public sealed class DiskWatchTests
     }
 
     [Fact]
-    public void Whoever_watches_may_end_the_life_right_there() =>
+    public void A_watcher_may_kill_the_process_during_a_write() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -115,7 +115,7 @@ public sealed class DiskWatchTests
         });
 
     [Fact]
-    public void A_life_that_ends_while_it_opens_the_disk_leaves_it_to_the_next() =>
+    public void A_process_killed_while_opening_the_disk_releases_it() =>
         DiskWorld.Run(async world =>
         {
             await Put(world.Open(), At(0, 0), 1, Durability.Os);

@@ -41,7 +41,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void Each_shard_loses_a_tail_of_its_own()
+    public void Each_shard_loses_its_unsynced_writes_independently()
     {
         var outcomes = new HashSet<(int, int)>();
         for (var seed = 0UL; seed < 100; seed++)
@@ -68,7 +68,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void A_synced_write_carries_the_os_writes_before_it_in_its_shard_and_in_no_other() =>
+    public void A_synced_write_also_syncs_the_earlier_writes_of_its_own_shard_only() =>
         DiskWorld.Run(
             async world =>
             {
@@ -108,7 +108,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void A_killed_process_leaves_all_that_the_system_had() =>
+    public void Writes_handed_to_the_operating_system_survive_a_killed_process() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -121,7 +121,7 @@ public sealed class PowerLossTests
         });
 
     [Fact]
-    public void What_only_waited_in_a_killed_process_is_gone() =>
+    public void Queued_writes_are_lost_with_a_killed_process() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -135,7 +135,7 @@ public sealed class PowerLossTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_write_under_way_is_there_afterwards_or_is_not_and_nobody_is_told(bool powerLoss)
+    public void A_write_interrupted_by_a_crash_may_survive_and_is_never_answered(bool powerLoss)
     {
         var outcomes = new HashSet<bool>();
         for (var seed = 0UL; seed < 60; seed++)
@@ -158,7 +158,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void What_a_life_found_in_the_log_no_later_power_loss_takes() =>
+    public void Opening_the_store_syncs_the_writes_found_in_its_log() =>
         DiskWorld.Run(async world =>
         {
             await Put(world.Open(), At(0, 0), 1, Durability.Os);
@@ -167,7 +167,7 @@ public sealed class PowerLossTests
         });
 
     [Fact]
-    public void A_clean_stop_brings_everything_to_the_platter() =>
+    public void A_clean_stop_syncs_everything() =>
         DiskWorld.Run(async world =>
         {
             var store = world.Open();
@@ -192,7 +192,7 @@ public sealed class PowerLossTests
         });
 
     [Fact]
-    public void Two_lives_cannot_have_a_disk_at_once() =>
+    public void Two_processes_cannot_open_a_disk_at_once() =>
         DiskWorld.Run(async world =>
         {
             var first = world.Open();
@@ -202,7 +202,7 @@ public sealed class PowerLossTests
         });
 
     [Fact]
-    public void Nothing_completes_and_nothing_is_written_after_the_life_is_over() =>
+    public void Nothing_completes_and_nothing_is_written_after_the_process_ends() =>
         DiskWorld.Run(async world =>
         {
             world.Conditions.ReadsFromMemory = 0;

@@ -30,7 +30,7 @@ public sealed class SimulatedStoreConformanceTests
     [Theory]
     [MemberData(nameof(Facts))]
     [Slow]
-    public void What_holds_for_every_store_holds_for_the_simulated_one(string fact, int shards, bool atOnce)
+    public void The_simulated_store_passes_the_conformance_tests(string fact, int shards, bool atOnce)
     {
         var method = typeof(StoreConformance).GetMethod(fact)!;
         foreach (var row in Rows(method))

@@ -11,7 +11,7 @@ public sealed partial class CatalogueTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Every_mutation_finds_its_place_in_the_sources_as_they_are(string file)
+    public void Every_mutation_matches_the_current_sources(string file)
     {
         var planted = Planting.Plant(file, Sources.Text(file), Catalogue.All);
 
@@ -21,7 +21,7 @@ public sealed partial class CatalogueTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Planted_code_closes_what_it_opens(string file)
+    public void Planted_code_keeps_brackets_balanced(string file)
     {
         var original = Sources.Text(file);
         var planted = Planting.Plant(file, original, Catalogue.All);
@@ -40,7 +40,7 @@ public sealed partial class CatalogueTests
         Assert.All(Files, file => Assert.StartsWith("src/", file, StringComparison.Ordinal));
 
     [Fact]
-    public void Every_edit_asks_whether_it_is_chosen() =>
+    public void Every_edit_is_guarded_by_its_switch() =>
         Assert.All(Catalogue.All.SelectMany(mutation => mutation.Edits), edit =>
             Assert.Contains(Planting.Switch, edit.Planted, StringComparison.Ordinal)
         );
@@ -52,7 +52,7 @@ public sealed partial class CatalogueTests
     public void Names_are_words_with_hyphens() => Assert.All(Catalogue.All, mutation => Assert.Matches(Name(), mutation.Name));
 
     [Fact]
-    public void Sentences_end_as_sentences_do() =>
+    public void Descriptions_end_with_a_full_stop() =>
         Assert.All(Catalogue.All, mutation => Assert.EndsWith(".", mutation.Sentence, StringComparison.Ordinal));
 
     [GeneratedRegex("^[a-z]+(-[a-z]+)+$")]

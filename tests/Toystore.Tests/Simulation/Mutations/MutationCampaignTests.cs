@@ -16,7 +16,7 @@ public sealed class MutationCampaignTests : IDisposable
     public void Dispose() => _output.Dispose();
 
     [Fact]
-    public async Task A_mutation_is_found_after_as_many_seeds_as_ran()
+    public async Task The_report_says_how_many_seeds_it_took_to_find_a_mutation()
     {
         var code = await RunAsync([Early], Scripted);
 
@@ -25,7 +25,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task What_it_was_found_as_is_said_in_one_line()
+    public async Task The_failure_that_exposed_a_mutation_is_printed_on_one_line()
     {
         await RunAsync([Early], Scripted);
 
@@ -33,7 +33,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task One_that_is_not_found_fails_the_campaign_and_is_counted_in_the_last_line()
+    public async Task A_mutation_that_is_not_found_fails_the_campaign_and_is_counted_in_the_last_line()
     {
         var code = await RunAsync([Early, Never], Scripted);
 
@@ -42,7 +42,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task One_that_may_escape_does_not_fail_the_campaign_and_its_reason_is_said()
+    public async Task A_mutation_that_may_escape_prints_its_reason_and_does_not_fail_the_campaign()
     {
         var code = await RunAsync([Early, Never with { MayEscape = "it is nowhere" }], Scripted);
 
@@ -51,7 +51,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task A_rare_one_is_given_more_seeds_and_one_that_is_found_late_is_not_hunted_from_the_first_on()
+    public async Task A_mutation_can_set_its_first_seed_and_get_more_seeds()
     {
         var given = new ConcurrentDictionary<string, (int First, int Seeds)>();
         await RunAsync([Early, Never with { Rarity = 4, From = 70 }], (name, first, seeds, ended, stopping) =>
@@ -64,7 +64,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task The_line_to_enter_is_printed_for_one_that_took_many_seeds()
+    public async Task A_first_seed_is_suggested_for_a_mutation_that_took_many_seeds()
     {
         await RunAsync([Early, Never], (name, first, seeds, ended, stopping) =>
         {
@@ -100,7 +100,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task A_name_that_is_none_is_refused_with_those_that_there_are()
+    public async Task An_unknown_name_is_refused_with_the_list_of_mutations()
     {
         var code = await new MutationCampaign(_output).RunAsync(
             new CampaignOptions { Names = ["merge-drops-oldest"] },
@@ -113,7 +113,7 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public void The_table_has_a_row_for_each()
+    public void The_table_has_a_row_for_each_mutation()
     {
         var table = MutationCampaign.Table([
             new Hunted(Early, new SeedVerdict(3, "Session", "reader", "it saw less", 0), 3, TimeSpan.Zero),

@@ -7,7 +7,7 @@ public sealed class PlantingTests
     private const string File = "src/Sum.cs";
 
     [Fact]
-    public void An_edit_takes_the_place_of_the_original_and_asks_for_its_own_mutation()
+    public void An_edit_replaces_the_original_and_checks_its_own_switch()
     {
         var planted = Planting.Plant(File, "return a + b;", [Of("off-by-one", "a + b", "a + b + (IsPlanted ? 1 : 0)")]);
 
@@ -43,7 +43,7 @@ public sealed class PlantingTests
     }
 
     [Fact]
-    public void Code_that_has_changed_is_named_with_its_mutation_and_file()
+    public void Search_text_that_does_not_match_is_reported_with_its_mutation_and_file()
     {
         var thrown = Assert.Throws<PlantingException>(() =>
             Planting.Plant(File, "return Add(a, b);", [Of("off-by-one", "a + b", "IsPlanted")])
@@ -57,7 +57,7 @@ public sealed class PlantingTests
     }
 
     [Fact]
-    public void A_place_that_is_there_twice_is_none()
+    public void Search_text_that_matches_twice_is_refused()
     {
         var thrown = Assert.Throws<PlantingException>(() =>
             Planting.Plant(File, "a + b; a + b;", [Of("off-by-one", "a + b", "IsPlanted")])

@@ -35,7 +35,7 @@ public sealed class SeedHuntTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_ends_before_its_time_has_crashed()
+    public async Task A_process_that_exits_early_counts_as_crashed()
     {
         var verdicts = new List<SeedVerdict>();
         using var hunter = new Hunter("there-is-no-such-program.dll", TimeSpan.FromMinutes(1));

@@ -46,7 +46,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void The_other_way_of_a_cut_still_carries_what_is_sent()
+    public void A_one_way_cut_still_delivers_in_the_other_direction()
     {
         var world = new PeerWorld();
         world.Run(
@@ -61,7 +61,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void What_a_cut_holds_up_arrives_when_it_is_mended()
+    public void Frames_delayed_by_a_cut_arrive_when_it_heals()
     {
         var world = new PeerWorld();
         world.Run(
@@ -94,7 +94,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void A_wire_that_refuses_refuses_new_connections_only()
+    public void A_refusing_link_keeps_its_existing_connections()
     {
         var world = new PeerWorld();
         world.Run(
@@ -166,7 +166,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void What_waits_in_the_queue_when_a_connection_breaks_cannot_have_arrived()
+    public void A_request_still_queued_when_its_connection_breaks_is_known_not_to_have_arrived()
     {
         var world = new PeerWorld { Options = options => options with { QueuedBytesMax = 200_000 } };
         world.Run(
@@ -341,7 +341,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void To_connect_with_a_machine_without_power_times_out()
+    public void Connecting_to_a_machine_without_power_times_out()
     {
         var world = new PeerWorld();
         world.Run(
@@ -356,7 +356,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void Nothing_of_a_life_that_is_over_is_served()
+    public void A_dead_process_serves_no_requests()
     {
         var world = new PeerWorld();
         world.Run(
@@ -414,7 +414,7 @@ public sealed class SimulatedNetworkTests
     }
 
     [Fact]
-    public void Calls_that_are_lost_together_end_what_waits_for_all_of_them_on_the_worlds_thread()
+    public void Waiting_for_several_lost_calls_resumes_on_the_simulation_thread()
     {
         var world = new PeerWorld();
         world.Run(

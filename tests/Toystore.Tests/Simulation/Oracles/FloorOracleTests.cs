@@ -10,7 +10,7 @@ public sealed class FloorOracleTests
     private readonly Script _script = new();
 
     [Fact]
-    public void A_floor_over_a_write_that_one_owner_has_never_heard_of_is_found()
+    public void A_floor_above_a_write_that_one_owner_lacks_is_a_violation()
     {
         var write = _script.Put();
         _script.Write(write, 0, 1);
@@ -38,7 +38,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void An_owner_that_takes_a_floor_over_a_write_it_has_never_heard_of_is_found()
+    public void Adopting_a_floor_above_a_missed_write_is_a_violation()
     {
         var write = _script.Put();
         _script.Write(write, 0, 1);
@@ -47,7 +47,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void An_owner_that_has_lost_its_disk_and_takes_a_floor_before_it_is_given_back_what_others_show_is_found()
+    public void Adopting_a_floor_on_a_wiped_disk_before_its_refill_is_a_violation()
     {
         var write = _script.Put();
         _script.Write(write, 0, 1, 2);
@@ -57,7 +57,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void An_owner_that_has_lost_its_disk_may_take_a_floor_over_what_another_knows_to_be_replaced()
+    public void A_wiped_owner_may_adopt_a_floor_above_a_replaced_write()
     {
         var write = _script.Put();
         _script.Write(write, 0, 1, 2);
@@ -68,7 +68,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void A_floor_that_goes_back_is_found()
+    public void A_falling_floor_is_a_violation()
     {
         _script.Floor(0, new HybridTime(2));
         _script.Floor(0, new HybridTime(1));
@@ -76,7 +76,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void A_new_write_below_a_floor_is_found()
+    public void A_new_write_below_a_floor_is_a_violation()
     {
         _script.Floor(1, new HybridTime(500UL << 16));
         _script.Mint(_script.Put(), 0, reading: 500);
@@ -84,7 +84,7 @@ public sealed class FloorOracleTests
     }
 
     [Fact]
-    public void What_an_owner_has_purged_below_its_floor_it_knows()
+    public void A_write_purged_below_a_floor_does_not_count_as_missing()
     {
         var write = _script.Put();
         _script.Write(write, 0, 1, 2);

@@ -5,7 +5,7 @@ namespace Toystore.Tests.Simulation.Oracles;
 public class GoodHistoryTests
 {
     [Fact]
-    public void Writers_that_had_read_replace_and_those_that_had_not_stand_side_by_side()
+    public void Blind_writes_become_siblings_and_a_write_with_their_context_replaces_them()
     {
         var script = new Script();
         script.Write(script.Put(), 0, 1);
@@ -49,7 +49,7 @@ public class GoodHistoryTests
     }
 
     [Fact]
-    public void What_one_owner_lost_with_an_older_disk_need_not_be_seen_by_those_that_ask_two()
+    public void A_read_of_two_owners_may_miss_a_write_after_a_disk_is_rolled_back()
     {
         var script = new Script();
         script.Write(script.Put(), 0, 1);
@@ -74,7 +74,7 @@ public class GoodHistoryTests
     }
 
     [Fact]
-    public void A_delete_that_nobody_knows_the_end_of_may_have_deleted_what_came_later()
+    public void A_delete_with_an_unknown_outcome_may_remove_later_writes()
     {
         var script = new Script();
         var delete = script.Delete();
@@ -87,7 +87,7 @@ public class GoodHistoryTests
     }
 
     [Fact]
-    public void A_single_writer_of_a_last_write_key_is_always_ahead_of_itself()
+    public void Sequential_last_writes_through_different_owners_are_accepted()
     {
         var script = new Script();
         for (var i = 0; i < 4; i++)
@@ -102,7 +102,7 @@ public class GoodHistoryTests
     }
 
     [Fact]
-    public void A_last_write_may_be_replaced_from_behind_where_a_clock_is_far_too_slow()
+    public void A_last_write_may_be_replaced_by_one_from_a_much_slower_clock()
     {
         var script = new Script();
         script.Clock = DateTimeOffset.FromUnixTimeMilliseconds(1000);
@@ -120,7 +120,7 @@ public class GoodHistoryTests
     }
 
     [Fact]
-    public void A_value_with_an_end_may_be_gone_for_a_node_whose_clock_is_ahead()
+    public void A_value_with_an_expiry_may_be_gone_for_a_node_whose_clock_is_ahead()
     {
         var script = new Script();
         script.Write(script.Put(expiresAt: script.Clock.AddSeconds(2)), 0, 1);

@@ -32,7 +32,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_wiped_owner_that_answers_as_if_it_knew_is_found_out()
+    public void A_wiped_owner_that_answers_as_if_it_were_complete_is_a_violation()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Wipe(0);
@@ -41,7 +41,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void One_garbled_record_is_no_excuse_for_the_owners_that_know()
+    public void One_corrupt_record_does_not_excuse_the_intact_owners()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Garble(0);
@@ -51,7 +51,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_write_that_one_owner_holds_is_not_yet_done_with_two_copies()
+    public void A_write_on_one_owner_must_not_be_acknowledged_with_two_copies()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -60,7 +60,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_write_that_is_not_on_the_platter_is_not_yet_done()
+    public void An_fsync_write_must_not_be_acknowledged_before_it_is_synced()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -70,7 +70,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_write_that_need_not_be_on_the_platter_is_done_without()
+    public void An_os_write_may_be_acknowledged_before_it_is_synced()
     {
         var write = _script.Put(durability: WriteDurability.Os);
         _script.Mint(write, 0, synced: false);
@@ -82,7 +82,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void An_owner_that_lost_what_was_not_on_the_platter_and_answers_as_if_it_knew_is_found_out()
+    public void An_owner_that_lost_unsynced_writes_must_not_answer_as_if_it_were_complete()
     {
         var write = _script.Put(durability: WriteDurability.Os);
         _script.Mint(write, 0, synced: false);
@@ -94,7 +94,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_power_cut_is_no_excuse_for_a_write_that_was_to_be_on_the_platter()
+    public void A_power_loss_does_not_excuse_losing_an_fsync_write()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -105,7 +105,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_disk_that_was_wiped_before_the_client_was_told_counts_as_if_it_had_the_write()
+    public void A_copy_that_was_wiped_before_the_acknowledgement_still_counts()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -140,7 +140,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_value_that_only_a_read_has_proved_must_not_vanish()
+    public void An_unacknowledged_value_must_not_vanish_once_it_was_read()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -152,7 +152,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_write_must_not_be_taken_for_replaced_by_one_who_had_not_seen_it()
+    public void A_write_must_not_be_replaced_by_a_client_that_had_not_seen_it()
     {
         var swallowed = _script.Put();
         _script.Mint(swallowed, 0);
@@ -164,7 +164,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_context_covers_what_came_with_it()
+    public void A_context_must_cover_the_values_returned_with_it()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.History.End(_script.Begin(2, 2), new ReadOutcome.Found([Bytes("v1")], Script.Token(Script.K, default)));
@@ -238,7 +238,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_read_does_not_show_an_older_write_than_it_must_know_of()
+    public void A_read_must_not_return_an_outdated_write()
     {
         _script.Write(_script.Put(key: Script.Lww), 0, 1);
         var old = _script.Held(0, Script.Lww);
@@ -249,7 +249,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void What_nobody_wrote_must_not_show()
+    public void A_read_must_not_return_a_value_that_nobody_wrote()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.History.End(
@@ -260,7 +260,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void What_was_reported_as_not_done_must_not_happen_later()
+    public void A_write_reported_as_not_done_must_not_take_effect_later()
     {
         var write = _script.Put();
         _script.NotDone(write);
@@ -269,7 +269,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void What_has_happened_must_not_be_reported_as_not_done()
+    public void A_stored_write_must_not_be_reported_as_not_done()
     {
         var write = _script.Put();
         _script.Mint(write, 0);
@@ -288,7 +288,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void Of_two_that_write_if_nothing_changed_since_the_same_read_one_is_refused()
+    public void Two_writes_conditional_on_the_same_read_must_not_both_succeed()
     {
         _script.Write(_script.Put(), 0, 1);
         var seen = _script.Read(2, 0, 1)!;
@@ -298,7 +298,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void Of_two_at_the_same_time_that_one_owner_coordinates_one_is_refused()
+    public void Two_concurrent_puts_if_absent_at_one_owner_must_not_both_succeed()
     {
         var one = _script.Put(precondition: new Precondition.Absent());
         var other = _script.Put(client: 2, precondition: new Precondition.Absent());
@@ -387,7 +387,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void What_waits_to_be_sent_stays_within_its_bound_unless_it_is_one_frame()
+    public void A_send_queue_stays_within_its_bound_unless_it_holds_one_frame()
     {
         _script.Oracles.Sent("n1>n2", 1, _script.QueuedBytesMax + 1);
         _script.Oracles.Sent("n1>n2", 5, _script.QueuedBytesMax);
@@ -397,7 +397,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_value_is_not_put_beside_as_many_as_a_key_may_have()
+    public void A_put_must_not_exceed_the_sibling_limit()
     {
         _script.SiblingsMax = 2;
         _script.Write(_script.Put(), 0, 1);
@@ -408,7 +408,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_merge_may_make_more_values_than_a_key_may_have()
+    public void A_merge_may_exceed_the_sibling_limit()
     {
         _script.SiblingsMax = 2;
         _script.Write(_script.Put(), 0, 1);
@@ -419,7 +419,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_request_does_not_take_longer_than_its_client_gave_it()
+    public void A_request_must_not_outlast_its_timeout()
     {
         _script.History.BeginRead(1, 0, Script.K, new ReadOptions { Timeout = TimeSpan.FromSeconds(1) });
         Pass(TimeSpan.FromSeconds(1));
@@ -429,7 +429,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_write_that_is_sent_again_has_its_time_again()
+    public void A_retry_gets_a_new_timeout()
     {
         var write = _script.History.BeginWrite(1, 0, Script.K, "v1", [], new WriteOptions { Timeout = TimeSpan.FromSeconds(1) }, null);
         Pass(TimeSpan.FromSeconds(1));
@@ -442,7 +442,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void A_queue_is_empty_when_nothing_goes_on()
+    public void Queues_must_be_empty_when_the_cluster_is_idle()
     {
         _script.Lengths.Add(new QueueReading("alarms", 1, null));
         _script.Loop.Run(_script.Oracles.EndAsync);
@@ -450,7 +450,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void An_error_in_the_log_is_a_failure_and_a_warning_is_none()
+    public void An_error_in_the_log_is_a_failure_and_a_warning_is_not()
     {
         _script.Oracles.Logged("n1", LogLevel.Warning, "a warning");
         _script.AssertFine();
@@ -468,7 +468,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void Owners_that_do_not_answer_when_all_is_mended_have_not_converged()
+    public void Owners_that_do_not_answer_after_the_faults_end_have_not_converged()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Answers = false;
@@ -477,7 +477,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void That_a_member_has_nothing_in_the_place_of_an_owner_is_no_answer()
+    public void A_stand_in_without_a_hint_must_not_count_as_an_answer()
     {
         var read = _script.Begin(1, 2);
         _script.History.End(read, _script.Outcome(Script.K, 0) with { StandIns = 1 });
@@ -485,7 +485,7 @@ public class OracleTests
     }
 
     [Fact]
-    public void What_a_member_has_in_the_place_of_an_owner_when_it_is_read_is_an_answer()
+    public void A_stand_in_counts_only_if_it_had_a_hint_during_the_read()
     {
         _script.Mint(_script.Put(), 0);
         _script.Keep(2, 1);

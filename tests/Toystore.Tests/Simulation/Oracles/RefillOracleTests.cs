@@ -9,7 +9,7 @@ public sealed class RefillOracleTests
     private readonly Script _script = new();
 
     [Fact]
-    public void An_owner_that_says_it_knows_again_and_was_not_given_what_was_acknowledged_is_found()
+    public void A_refilled_owner_that_lacks_an_acknowledged_write_is_a_violation()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Wipe(0);
@@ -18,7 +18,7 @@ public sealed class RefillOracleTests
     }
 
     [Fact]
-    public void One_that_never_had_it_must_have_been_given_it_as_well()
+    public void A_refill_must_include_writes_that_the_owner_never_had()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Wipe(2);
@@ -27,7 +27,7 @@ public sealed class RefillOracleTests
     }
 
     [Fact]
-    public void One_that_was_given_everything_back_knows_again()
+    public void A_complete_refill_is_accepted()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Wipe(0);
@@ -37,7 +37,7 @@ public sealed class RefillOracleTests
     }
 
     [Fact]
-    public void Nothing_is_asked_of_what_was_acknowledged_since()
+    public void A_refill_need_not_include_writes_acknowledged_after_the_loss()
     {
         _script.Wipe(0);
         _script.Write(_script.Put(), 1, 2);
@@ -46,7 +46,7 @@ public sealed class RefillOracleTests
     }
 
     [Fact]
-    public void Nothing_is_asked_of_what_another_disk_has_lost()
+    public void A_refill_need_not_include_writes_that_another_disk_lost_too()
     {
         _script.Write(_script.Put(), 0, 1);
         _script.Wipe(1);

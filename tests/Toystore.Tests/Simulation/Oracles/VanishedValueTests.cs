@@ -11,7 +11,7 @@ public sealed class VanishedValueTests
     private readonly Script _script = new();
 
     [Fact]
-    public void A_value_that_is_gone_with_all_that_may_have_replaced_it_is_found()
+    public void A_value_that_vanishes_with_its_replacement_is_a_violation()
     {
         var seen = _script.Write(_script.Put(), 0, 1);
         Forget(Replace(seen));
@@ -20,7 +20,7 @@ public sealed class VanishedValueTests
     }
 
     [Fact]
-    public void So_it_is_where_the_chain_is_longer()
+    public void A_value_that_vanishes_with_a_chain_of_replacements_is_a_violation()
     {
         var seen = _script.Write(_script.Put(), 0, 1);
         var second = _script.Put(seen, client: 2);
@@ -32,7 +32,7 @@ public sealed class VanishedValueTests
     }
 
     [Fact]
-    public void What_may_have_replaced_it_is_enough()
+    public void A_read_may_show_a_possible_replacement_instead_of_the_value()
     {
         Replace(_script.Write(_script.Put(), 0, 1));
         _script.Read(3, 0, 1);
@@ -40,7 +40,7 @@ public sealed class VanishedValueTests
     }
 
     [Fact]
-    public void A_delete_of_which_nobody_knows_may_have_happened()
+    public void A_delete_with_an_unknown_outcome_excuses_a_missing_value()
     {
         var seen = _script.Write(_script.Put(), 0, 1);
         var delete = _script.Delete(seen, client: 2);
@@ -52,7 +52,7 @@ public sealed class VanishedValueTests
     }
 
     [Fact]
-    public void A_disk_that_has_lost_what_replaced_it_is_an_excuse()
+    public void Disks_that_lost_the_replacement_excuse_a_missing_value()
     {
         var seen = _script.Write(_script.Put(), 0, 1);
         var write = Replace(seen);

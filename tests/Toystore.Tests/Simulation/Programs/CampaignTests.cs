@@ -74,7 +74,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void After_a_failure_no_seed_is_begun_and_those_under_way_end_so_that_the_lowest_is_found()
+    public void After_a_failure_running_seeds_finish_and_the_lowest_failing_one_is_reported()
     {
         var begun = new ConcurrentBag<ulong>();
         using var third = new ManualResetEventSlim();
@@ -118,7 +118,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void Seeds_may_be_used_up_before_the_time_is()
+    public void A_campaign_ends_early_when_its_seeds_run_out()
     {
         var result = Run(
             new CampaignOptions
@@ -220,7 +220,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void What_the_simulator_throws_ends_the_campaign_and_names_the_seed()
+    public void An_exception_in_the_simulator_ends_the_campaign_and_names_the_seed()
     {
         var result = Run(new CampaignOptions { Seeds = new SeedRange(1, 10), Threads = 1 }, seed =>
             seed == 3 ? throw new InvalidOperationException("oops") : ScriptedRuns.Passed(seed)
@@ -232,7 +232,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void Asked_to_stop_it_begins_no_seed_any_more()
+    public void A_cancelled_campaign_starts_no_more_seeds()
     {
         using var stop = new CancellationTokenSource();
         var options = new CampaignOptions { Seeds = new SeedRange(1, 100), Threads = 1 };
@@ -253,7 +253,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void Last_events_are_kept_of_failures_only()
+    public void Recent_events_are_kept_only_for_failures()
     {
         var options = new CampaignOptions { Seeds = new SeedRange(1, 2), Threads = 1 };
         var result = Run(options, seed => seed == 2 ? ScriptedRuns.Failed(seed, FailureKind.Bound) : ScriptedRuns.Passed(seed));
@@ -262,7 +262,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public void The_last_seed_of_all_may_be_run()
+    public void The_highest_possible_seed_can_be_run()
     {
         Assert.True(SeedRange.One(ulong.MaxValue).TryGet(0, out var seed));
         Assert.Equal(ulong.MaxValue, seed);

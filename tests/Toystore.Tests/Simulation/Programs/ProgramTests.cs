@@ -60,7 +60,7 @@ public sealed partial class ProgramTests : IDisposable
 
     // Bugs that cannot be planted end with the same code as a wrong command line.
     [Fact]
-    public async Task A_command_line_that_cannot_run_keeps_no_later_one_from_it()
+    public async Task An_invalid_command_line_does_not_stop_later_ones()
     {
         Assert.Equal(ExitCode.Usage, await RunAsync("--seeds 0 then --seeds 3".Split(' ')));
         Assert.Equal("3 passed, 0 failed", LastLine());
@@ -128,7 +128,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task Seeds_begin_where_they_are_told_to()
+    public async Task Seeds_start_at_the_requested_number()
     {
         var begun = new ConcurrentBag<ulong>();
         _run = (seed, _) =>
@@ -177,7 +177,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failure_report_says_all_that_is_needed_to_see_it_again()
+    public async Task A_failure_report_has_everything_needed_to_reproduce_it()
     {
         _run = NeedsFaults(3, 7);
         Assert.Equal(ExitCode.Of(FailureKind.LostWrite), await RunAsync("--seeds", "50", "--first", "42"));
@@ -214,7 +214,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failure_that_does_not_come_again_is_called_not_deterministic()
+    public async Task A_failure_that_does_not_recur_is_reported_as_nondeterministic()
     {
         var runs = 0;
         _run = (seed, _) => ++runs == 1 ? ScriptedRuns.Failed(seed, FailureKind.Session, 3) : ScriptedRuns.Passed(seed);
@@ -286,7 +286,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task An_idle_cluster_is_measured_by_itself()
+    public async Task The_idle_measurement_prints_its_result_and_refuses_a_seed_count()
     {
         Assert.Equal(ExitCode.Done, await RunAsync("--measure-idle"));
         Assert.Equal("five idle nodes: 3600 s of virtual time in 2.000 s of real time, 1,800 times as fast; 12345 steps", LastLine());
@@ -297,7 +297,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task The_topology_is_measured_with_as_many_members_as_are_wanted()
+    public async Task The_topology_is_measured_with_the_requested_number_of_members()
     {
         Assert.Equal(ExitCode.Done, await RunAsync("--topology"));
         Assert.Equal((1UL, 1000), _joined);
@@ -320,7 +320,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task Planted_bugs_are_hunted_all_or_those_that_are_named()
+    public async Task Either_all_planted_bugs_or_the_named_ones_are_hunted()
     {
         Assert.Equal(MutationCampaign.SomeNotFound, await RunAsync("--mutations"));
         Assert.Equal((0, 500, null), (_hunt!.Names.Count, _hunt.Seeds, _hunt.Markdown));
@@ -332,7 +332,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task Progress_is_a_line_now_and_then_where_nobody_watches()
+    public async Task Progress_is_printed_as_occasional_lines_without_a_terminal()
     {
         var terminal = Terminal();
         ProgressView.Watch(terminal, progress =>
@@ -348,7 +348,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public void Live_texts_say_how_far_it_is_and_what_takes_long()
+    public void Live_progress_shows_the_totals_and_the_longest_running_seed()
     {
         var texts = CampaignTexts
             .Live(

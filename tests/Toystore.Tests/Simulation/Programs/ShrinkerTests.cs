@@ -16,7 +16,7 @@ public sealed class ShrinkerTests
     [InlineData(100, 13, 50, 51, 99)]
     [InlineData(30)]
     [InlineData(0)]
-    public void The_faults_that_are_needed_are_found(int drawn, params int[] needed)
+    public void Shrinking_keeps_the_faults_that_cause_the_failure(int drawn, params int[] needed)
     {
         var shrunk = Shrink(drawn, faults => needed.All(faults.Contains) ? FailureKind.LostWrite : FailureKind.None);
         Assert.Equal(needed, shrunk.Result.Faults.Select(fault => fault.Number));
@@ -44,7 +44,7 @@ public sealed class ShrinkerTests
             );
 
     [Fact]
-    public void Another_kind_of_failure_is_another_failure()
+    public void Shrinking_preserves_the_kind_of_failure()
     {
         var shrunk = Shrink(8, faults => faults.Contains(3) ? FailureKind.LostWrite
             : faults.Count < 8 ? FailureKind.Stuck
@@ -61,7 +61,7 @@ public sealed class ShrinkerTests
     }
 
     [Fact]
-    public void When_the_time_is_up_it_says_that_fewer_may_do()
+    public void A_shrink_that_times_out_is_marked_as_not_minimal()
     {
         var shrunk = Shrink(64, faults =>
         {
@@ -85,7 +85,7 @@ public sealed class ShrinkerTests
     }
 
     [Fact]
-    public void Progress_says_how_many_are_left()
+    public void Progress_says_how_many_faults_are_left()
     {
         var said = new List<ShrinkProgress>();
         var failure = ScriptedRuns.Failed(1, FailureKind.Bound, 4);

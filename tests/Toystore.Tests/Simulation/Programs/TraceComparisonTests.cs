@@ -13,7 +13,7 @@ public sealed class TraceComparisonTests
     }
 
     [Fact]
-    public void A_run_that_ends_earlier_differs_there()
+    public void A_shorter_trace_differs_where_it_ends()
     {
         Assert.Equal((2, "b", (string?)null), Parts(TraceComparison.Find(Traces(["a", "b"], ["a"]), 1)!));
         Assert.Equal((2, (string?)null, "b"), Parts(TraceComparison.Find(Traces(["a"], ["a", "b"]), 1)!));
@@ -27,7 +27,7 @@ public sealed class TraceComparisonTests
     public void Equal_traces_do_not_differ() => Assert.Null(TraceComparison.Find(Traces(["a", "two\nlines"]), 1));
 
     [Fact]
-    public void Of_the_events_before_only_the_last_are_kept()
+    public void Only_the_last_events_before_a_difference_are_kept()
     {
         string[] long1 = [.. Enumerable.Range(0, 100).Select(number => $"{number}"), "end"];
         string[] long2 = [.. Enumerable.Range(0, 100).Select(number => $"{number}"), "other"];

@@ -8,7 +8,7 @@ public sealed class EventLoopTests
     private readonly List<string> _said = [];
 
     [Fact]
-    public void Settled_is_what_has_nothing_more_to_do_unless_time_passes() =>
+    public void Settling_runs_all_work_that_is_due_without_advancing_time() =>
         Run(async loop =>
         {
             _ = StepAsync(3);
@@ -20,7 +20,7 @@ public sealed class EventLoopTests
         });
 
     [Fact]
-    public void Who_settles_second_waits_for_what_the_first_has_begun() =>
+    public void A_second_settle_waits_for_work_started_after_the_first() =>
         Run(async loop =>
         {
             var first = FirstAsync();
@@ -48,7 +48,7 @@ public sealed class EventLoopTests
         });
 
     [Fact]
-    public void A_scenario_that_waits_for_what_never_comes_is_stuck() =>
+    public void A_scenario_that_waits_forever_is_reported_as_stuck() =>
         Assert.Throws<StuckException>(() => Run(_ => new TaskCompletionSource().Task));
 
     private static void Run(Func<EventLoop, Task> scenario)
