@@ -42,13 +42,14 @@ public sealed class DailyWorkTests : RealProcessTests
         await _visit.RunAsync($"RPUSH list \"{Markup}\" 'a b'", "(integer) 2");
         await _visit.RunAsync("FLUSHALL");
         await _visit.SeesAsync("It deletes all keys in all databases");
+        await HasFocusAsync(_visit.Button("Cancel"));
         await LookAsync("flush");
         await _visit.PressAsync("Cancel");
         await _visit.SeesAsync("The command was not run.");
         await HasFocusAsync(input);
         await _visit.RunAsync("LRANGE list 0 -1", $"1) \"{Markup}\"");
         await _visit.RunAsync("flushall");
-        await _visit.PressAsync("Run it");
+        await _visit.Button("Run it").ClickAsync();
         await _visit.SeesAsync(Page.GetByText("OK", new() { Exact = true }));
         Assert.Equal(":0\r\n", _redis.Ask("DBSIZE"));
 
@@ -86,6 +87,7 @@ public sealed class DailyWorkTests : RealProcessTests
 
         await _visit.PressAsync($"Remove {Markup}");
         await _visit.SeesAsync(Page.GetByRole(AriaRole.Dialog).GetByText(Markup));
+        await HasFocusAsync(_visit.Button("Cancel"));
         await LookAsync("remove");
         await _visit.Button("Cancel").PressAsync("Escape");
         await _visit.SeesNoMoreAsync("Remove this field?");
