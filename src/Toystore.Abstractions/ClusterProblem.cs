@@ -32,7 +32,7 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
 /// <summary>The measurements of a node from which problems are detected. Rates are averages over the last minute.</summary>
 public sealed record NodeVitals
 {
-    /// <summary>The time for which the node's lowest floor has not risen, in seconds; at most the node's uptime.</summary>
+    /// <summary>The time for which the node's lowest floor has not risen although data waits to be purged, in seconds.</summary>
     public double FloorStalledSeconds { get; init; }
 
     /// <summary>The rate at which collections are loaded again after an eviction, in bytes of memory.</summary>

@@ -140,6 +140,13 @@ internal sealed class OperatorParts
 
     private VitalCounts CountVitals(JobParts jobs)
     {
+        // The floors of an idle node may rest for good, so they count only while data waits for them.
+        var (all, atHub) = jobs.Leader.Jobs;
+        return new VitalCounts(jobs.Reloads.Bytes, all, atHub, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
+    }
+
+    private HybridTime? LowestFloor()
+    {
         HybridTime? lowest = null;
         foreach (var slot in _basis.Cluster.Now.Ring.SlotsOf(_basis.Self))
         {
@@ -147,7 +154,6 @@ internal sealed class OperatorParts
             lowest = lowest < floor ? lowest : floor;
         }
 
-        var (all, atHub) = jobs.Leader.Jobs;
-        return new VitalCounts(jobs.Reloads.Bytes, all, atHub, lowest);
+        return lowest;
     }
 }

@@ -8,7 +8,7 @@ namespace Toystore.Node.Operators;
 /// </summary>
 internal static class ProblemRules
 {
-    private const double FloorStalledSecondsMax = 3600; // an idle cluster compares its copies only every ten minutes
+    private const double FloorStalledSecondsMax = 3600;
     private const double BusyHubJobsPerSecond = 500;
     private const double BackupGraceSeconds = 300;
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);

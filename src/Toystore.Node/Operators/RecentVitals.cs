@@ -38,5 +38,5 @@ internal sealed class RecentVitals(Func<VitalCounts> read, TimeProvider time)
     }
 }
 
-/// <summary>A node's totals since its start, and the lowest floor of its slots, which is null if it owns none.</summary>
+/// <summary>A node's totals since its start, and the lowest floor of its slots, which is null if nothing waits to be purged.</summary>
 internal readonly record struct VitalCounts(long ReloadedBytes, long Jobs, long HubJobs, HybridTime? LowestFloor);

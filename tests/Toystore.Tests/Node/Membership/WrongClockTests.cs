@@ -134,15 +134,15 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void The_regular_comparison_finds_a_machine_whose_clocks_both_stood_still()
+    public void The_regular_comparison_finds_a_skew_that_the_monotonic_clock_shares()
     {
         using var meter = new Meter("clock");
         Run(Regular with { Meter = meter }, async (cluster, _) =>
         {
-            cluster.Nodes[0].Clock.StandStill(TimeSpan.FromSeconds(60));
+            cluster.Nodes[0].Clock.StandStill(TimeSpan.FromSeconds(-60));
             await cluster.PassAsync(11_000);
             AssertTime(cluster, 0, ClockState.Distrusted);
-            Assert.Equal(-60, MeterReading.Collect(meter).Heard["toystore.clock.skew"], 0.01);
+            Assert.Equal(60, MeterReading.Collect(meter).Heard["toystore.clock.skew"], 0.01);
         });
     }
 

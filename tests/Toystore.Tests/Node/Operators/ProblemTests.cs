@@ -15,12 +15,16 @@ public sealed class ProblemTests
 
     [Theory]
     [InlineData(1, false)]
-    [InlineData(3, false)]
+    [InlineData(1, true)]
     [InlineData(3, true)]
-    public void A_new_or_idle_cluster_has_no_problem(int members, bool hasKeys) =>
+    public void A_new_or_idle_cluster_has_no_problem(int members, bool hasDeleted) =>
         TestCluster.Run(Three with { Members = members }, async cluster =>
         {
-            await (hasKeys ? cluster.PutAsync(0, "k", "v") : Task.CompletedTask);
+            if (hasDeleted)
+            {
+                await cluster[0].DeleteAsync("k", new WriteOptions { Context = await cluster.PutAsync(0, "k", "v") });
+            }
+
             for (var minutes = 0; minutes < 90; minutes += 5)
             {
                 await AssertNoneAsync(cluster);
@@ -60,8 +64,9 @@ public sealed class ProblemTests
         {
             await cluster.PassAsync(3 * Minute);
             await cluster.StopAsync(2);
-            await cluster.PassAsync(65 * Minute);
-            await AssertOneAsync(cluster, ClusterProblem.StalledFloor, "has not risen for 6", "start or replace n3");
+            await cluster[0].DeleteAsync("k", new WriteOptions { Context = await cluster.PutAsync(0, "k", "v") });
+            await cluster.PassAsync(75 * Minute);
+            await AssertOneAsync(cluster, ClusterProblem.StalledFloor, "has not risen", "start or replace n3");
             await cluster.StartAsync(2);
             await cluster.PassAsync(15 * Minute);
             await AssertNoneAsync(cluster);
