@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Watching;
 using Toystore.Tests.Node.Worlds;
 
@@ -27,6 +28,13 @@ public sealed class AllocationTests
                 .AsTask()
         );
 
+    [Theory]
+    [InlineData("incr counter", 100_000)]
+    [InlineData("hset hash absexp 1 sldexp 2 data 3", 100_000)]
+    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 100_000)]
+    public void A_command_with_a_round_of_its_own_stays_within_its_budget(string request, int bytesMax) =>
+        Check(bytesMax, async cluster => Assert.True(long.TryParse(await cluster.AskAsync(0, request), out _)));
+
     private static void Check(long bytesMax, Func<TestCluster, Task> request) =>
         TestCluster.Run(async cluster =>
         {
@@ -46,6 +54,7 @@ public sealed class AllocationTests
                 each = Math.Min(each, (GC.GetAllocatedBytesForCurrentThread() - before) / Requests);
             }
 
+            TestContext.Current.TestOutputHelper?.WriteLine($"{each} bytes for each request");
             Assert.True(
                 each <= bytesMax,
                 $"{each} bytes for each request, and no more than {bytesMax} are wanted. A trace of allocations shows what is new"
