@@ -112,7 +112,7 @@ public sealed class OutputCacheTests
     public void A_node_that_is_cut_off_does_not_serve_an_evicted_entry() =>
         TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest, Set = static options => options.StaleReads = true }, static async cluster =>
         {
-            var (alone, majority) = (CacheOf(cluster[0]), CacheOf(cluster[1]));
+            var (alone, majority) = (CacheOf(new EngineStore(cluster, 0)), CacheOf(new EngineStore(cluster, 1)));
             await alone.SetAsync("page", [1], ["prices"], TimeSpan.MaxValue, Cancel);
             Assert.NotNull(await majority.GetAsync("page", Cancel));
 

@@ -25,7 +25,7 @@ public sealed class RateLimitMiddlewareTests
     [Fact]
     public async Task Three_instances_on_three_nodes_together_admit_exactly_the_limit()
     {
-        var members = FreePorts.Take(3).Select(static (port, index) => new MemberOptions { Id = $"n{index}", Peer = $"127.0.0.1:{port}" }).ToList();
+        var members = FreePorts.Take(3).Select(static (port, index) => new MemberOptions { Id = $"n{index + 1}", Peer = $"127.0.0.1:{port}" }).ToList();
         var nodes = members.ConvertAll(member => MemoryNodes.NodeOf(member, members, copies: 2, new MemoryStore(), static options => options.N = 3));
         await using ToystoreNode first = nodes[0], second = nodes[1], third = nodes[2];
         await Task.WhenAll(nodes.Select(static node => node.StartAsync(Cancel)));

@@ -101,18 +101,18 @@ public sealed class ToystoreRateLimiterTests
         {
             var limit = RateLimit.FixedWindow(3, TimeSpan.FromDays(1));
             var lenient = limit with { AllowWithoutMajority = true };
-            var other = (alone + 1) % 3;
+            var (minority, majority) = (new EngineStore(cluster, alone), new EngineStore(cluster, (alone + 1) % 3));
             cluster.Nodes[alone].Clock.Ahead = TimeSpan.FromSeconds(5);
-            Assert.Equal("ok", await AcquireAsync(cluster[alone], limit, 1));
+            Assert.Equal("ok", await AcquireAsync(minority, limit, 1));
 
             cluster.Part(alone);
-            Assert.Equal("uncounted", await AcquireAsync(cluster[alone], limit, 1));
-            Assert.Equal("ok ok", await AcquireAsync(cluster[alone], lenient, 3, 3));
-            Assert.Matches(@"^ok ok \d+$", await AcquireAsync(cluster[other], lenient, 1, 1, 1));
+            Assert.Equal("uncounted", await AcquireAsync(minority, limit, 1));
+            Assert.Equal("ok ok", await AcquireAsync(minority, lenient, 3, 3));
+            Assert.Matches(@"^ok ok \d+$", await AcquireAsync(majority, lenient, 1, 1, 1));
 
             cluster.Heal();
             await cluster.PassAsync(5000);
-            Assert.Matches(@"^\d+$", await AcquireAsync(cluster[alone], limit, 1));
+            Assert.Matches(@"^\d+$", await AcquireAsync(minority, limit, 1));
         });
 
     // Each call has a new limiter, as after the middleware has dropped an idle one.
