@@ -73,7 +73,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
             return false;
         }
 
-        // A lost mark is no mark, as if the disk were new.
+        // A damaged mark is ignored, as if the disk were new.
         if (
             read.Status == StoreReadStatus.Found
             && SystemRecord.TryDecode(Place, read.Bytes, out var payload)
@@ -127,7 +127,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         return await BeginAsync(mark);
     }
 
-    /// <summary>Starts to accept new writes without a mark from others, because no other member is left that could tell one.</summary>
+    /// <summary>Starts to accept new writes without hearing a mark, because no other member is left to send one.</summary>
     public Task BeginAloneAsync() => TakesNew || !_isLoaded ? Task.CompletedTask : BeginAsync(default);
 
     /// <summary>
@@ -181,7 +181,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         var isCurrent = arrival.Stamp == StampOf(slot);
         if (arrival.Completes && !isCurrent)
         {
-            // A write that this node has acknowledged, and then lost, may be missing from what was read before.
+            // The container may have been read before a write that this node acknowledged and then lost.
             return CopyRefusal.Stale;
         }
 
@@ -205,8 +205,8 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     }
 
     /// <summary>
-    /// Enters the section from checking the mark to handing the write to the store, in which nothing may be awaited. Returns the value to
-    /// pass to <see cref="Leave"/>.
+    /// Enters the critical section that runs from checking the mark to handing the write to the store. Nothing may be awaited in it.
+    /// Returns the value to pass to <see cref="Leave"/>.
     /// </summary>
     public int Enter()
     {

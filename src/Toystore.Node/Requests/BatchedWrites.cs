@@ -13,8 +13,8 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// The writes of a <see cref="RequestBatch"/>: stored here as one, and brought to the other owners of their keys with one message to each.
-/// Whatever an owner does not plainly store goes on alone, as a single write does.
+/// The writes of a <see cref="RequestBatch"/>. They are stored here together, and replicated with one message to each other owner. A write
+/// that too few owners store is retried on its own.
 /// </summary>
 internal sealed partial class BatchedWrites
 {
@@ -48,7 +48,8 @@ internal sealed partial class BatchedWrites
     public bool HaveOtherOwners { get; private set; }
 
     /// <summary>
-    /// The outcome of a write, by the order in which they were added. Null if nothing was done: the key has to be written in another way.
+    /// The outcome of a write, by the order in which they were added. Null if nothing was done, and the caller must retry it outside the
+    /// batch.
     /// </summary>
     public WriteOutcome? this[int index] => CollectionsMarshal.AsSpan(_writes)[index].Outcome;
 
@@ -72,7 +73,7 @@ internal sealed partial class BatchedWrites
         HaveOtherOwners |= hasOtherOwners;
     }
 
-    /// <summary>Forgets the writes, whose outcomes are known.</summary>
+    /// <summary>Resets the batch, once all outcomes are known.</summary>
     public void Clear()
     {
         (Bytes, HaveOtherOwners, _replication, _storing) = (0, false, null, null);
@@ -81,7 +82,7 @@ internal sealed partial class BatchedWrites
         _notices?.Clear();
     }
 
-    /// <summary>Carries out writes of which this node has the only copies.</summary>
+    /// <summary>Runs writes of keys that have no other owner.</summary>
     public ValueTask EndHereAsync(ClusterSnapshot cluster, Deadline deadline)
     {
         var storing = Store(cluster, null);
@@ -94,13 +95,13 @@ internal sealed partial class BatchedWrites
         return default;
     }
 
-    /// <summary>Carries out writes that other nodes have to store, too. The questions that were asked before have their answers.</summary>
+    /// <summary>Runs writes that need replication. Call it after waiting for the batch's questions to other owners.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, long began, Deadline deadline)
     {
         (_began, _isPrompt) = (began, _parts.IsPrompt(began));
 
-        // Whoever waits for a write may have been told that its outcome is unknown, and have written again. So it does not begin any more.
+        // No write begins after the deadline: its client may have been told that the outcome is unknown, and have written the key again.
         var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         var replication = _replication = new Replication(_parts, _coordinator, cluster, Count);
@@ -122,7 +123,7 @@ internal sealed partial class BatchedWrites
         _ = BringMissedAsync(replication, group, deadline);
         foreach (var (write, outcome) in going ?? [])
         {
-            // A write that nobody stored may find a better coordinator.
+            // A write that no owner stored can be retried at another coordinator.
             var ended = await outcome;
             CollectionsMarshal.AsSpan(_writes)[write].Outcome = ended is WriteOutcome.NotDone ? null : ended;
         }
@@ -146,7 +147,7 @@ internal sealed partial class BatchedWrites
         }
     }
 
-    // A disk that hangs keeps a client waiting no longer than it would with a single write.
+    // Applies the deadline, so that a hung disk delays a batched write no longer than a single one.
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask EndHereAsync(ValueTask storing, Deadline deadline)
     {
@@ -160,7 +161,7 @@ internal sealed partial class BatchedWrites
         ConcludeHere();
     }
 
-    // Hands all writes to the store that nothing keeps from beginning now. Until then the group holds the turns of their keys.
+    // Hands the store all writes that can begin without waiting. Until then the group holds the turns of their keys.
     private ValueTask Store(ClusterSnapshot cluster, BatchCalls? questions)
     {
         if (_writes.Count == 0)
@@ -195,8 +196,8 @@ internal sealed partial class BatchedWrites
         return _notices is null ? _group.WriteAsync() : _notices.EndAfterAsync(_group.WriteAsync());
     }
 
-    // True if a write will replace all that was done before it began: it gets its dot above the last write of another owner or, under the
-    // policy Replace, covers this node's copy, which has to be whole, and the same as the other owner's.
+    // True if the write will supersede every write acknowledged before it began. Normally its dot goes above another owner's last write.
+    // Under the Replace policy it covers this node's copy, which must be whole and match the other owner's.
     private bool KnowsEarlier(ref BatchedWrite write, BatchCalls? questions)
     {
         if (write.Replaces && HaveOtherOwners)
@@ -281,7 +282,7 @@ internal sealed partial class BatchedWrites
         }
     }
 
-    // Goes on with the writes that too few owners have stored. Returns null if there are none.
+    // Retries the writes that too few owners have stored. Returns null if there are none.
     private List<(int Write, Task<WriteOutcome?> Outcome)>? GoOn(ClusterSnapshot cluster, Deadline deadline)
     {
         List<(int, Task<WriteOutcome?>)>? going = null;
@@ -312,7 +313,7 @@ internal sealed partial class BatchedWrites
             Order = write.Order,
         };
 
-    // The requests have their bytes in the group, so that is used again only if every one of them was stored.
+    // The requests point into the group's buffers, so the group is reused only if every owner has stored them.
     private async Unawaited BringMissedAsync(Replication replication, Replica.Group? group, Deadline deadline)
     {
         if (await replication.BringMissedAsync(deadline) && group is not null)
@@ -345,7 +346,7 @@ internal sealed partial class BatchedWrites
         public readonly WriteOutcome.Unknown Told(WriteOutcome.Unknown unknown) =>
             Replaces && Context is not null ? unknown with { Context = Context } : unknown;
 
-        // `value`: a copy of the value that stays when the batch has ended.
+        // `value`: a copy of the value that outlives the batch.
         public readonly ClientWrite ToClientWrite(ReadOnlyMemory<byte> value) =>
             new(
                 Plain.IsDelete ? null : new Value(value, Plain.Details?.ContentType, Plain.ExpiresAt?.ToDateTimeOffset()),

@@ -63,7 +63,9 @@ internal sealed record CoordinationParts(
     /// <summary>True if writes that arrive one by one are carried out in batches where they fit.</summary>
     public required bool BatchesSingleWrites { get; init; }
 
-    /// <summary>The function that returns true while this node may know less than it once did, and therefore answers no requests.</summary>
+    /// <summary>
+    /// The function that returns true while this node's disk may have been rolled back. The node answers no requests meanwhile.
+    /// </summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 
     /// <summary>The clock behind <see cref="Time"/>.</summary>

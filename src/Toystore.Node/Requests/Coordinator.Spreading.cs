@@ -16,11 +16,11 @@ namespace Toystore.Node.Requests;
 /// <summary>Sends a write to its owners, and determines its outcome.</summary>
 internal sealed partial class Coordinator
 {
-    // A write below what others hold, or below their marks, is minted again above that. A node that has to do so more often in a row has a
-    // hopeless clock.
+    // A write whose dot is below another owner's last write or mark gets a higher dot. Needing more tries than this means that the clock is
+    // badly wrong.
     private const int RemintsMax = 3;
 
-    /// <summary>The outcome of an atomic operation whose key plain writes have changed until its time was up.</summary>
+    /// <summary>The outcome of an atomic operation that timed out because plain writes kept changing its key.</summary>
     public static readonly WriteOutcome.NotDone ChangedMeanwhile = new(
         NotDoneReason.Overloaded,
         "Other clients kept changing the key while the new value was being computed."
@@ -39,15 +39,14 @@ internal sealed partial class Coordinator
     public void NoteFullDisks() => Volatile.Write(ref _fullDisksUntil, Deadline.After(FullDisksLast, parts.Time).Timestamp);
 
     /// <summary>
-    /// Returns the number of owners, this one included, that have to say what they hold before a plain last write gets its dot.
-    /// <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
+    /// Returns the number of owners, including this one, to consult before a plain write gets its dot. <paramref name="replaces"/>: true if
+    /// the key has the policy <see cref="ConflictPolicy.Replace"/>.
     /// </summary>
     public static int AskedBeforePlain(Quorums quorums, bool replaces, bool deletes) =>
         replaces ? Math.Clamp(quorums.Covering, deletes ? quorums.Writes : 1, quorums.Copies) : AskedBefore(quorums, null);
 
     /// <summary>
-    /// Goes on with a plain write that too few owners have stored at the first try. Returns null if the slot has changed and nobody
-    /// stored it.
+    /// Retries a plain write that too few owners have stored at the first try. Returns null if the slot has changed and nobody stored it.
     /// </summary>
     public ValueTask<WriteOutcome?> GoOnWithPlainAsync(
         ClusterSnapshot cluster,
@@ -99,7 +98,7 @@ internal sealed partial class Coordinator
         return SpreadAsync(request, write, before, dot => set.Dots[index] = dot);
     }
 
-    /// <summary>Brings a write that is done to an owner that has not stored it, or keeps it for that owner.</summary>
+    /// <summary>Sends an acknowledged write to an owner that missed it, or keeps a hint for that owner.</summary>
     public void BringMissed(ClusterSnapshot cluster, PeerRequest.Store store, NodeId owner)
     {
         var slot = Slot.Of(store.Key);
@@ -121,7 +120,7 @@ internal sealed partial class Coordinator
     private static CoordinatedWrite PlainWrite(ClusterSnapshot cluster, Key key, Slot slot, Value? value, Deadline deadline) =>
         new(cluster, key, slot, value, Plain, OwnersNeeded.Of(cluster, slot), cluster.Ring.QuorumsOf(slot), Sloppy: true, deadline);
 
-    // `before`: the first try, if the owners have been asked already. `minted`: told the dot of each try.
+    // `before`: the first try, if the owners have been asked already. `minted`: called with the dot of each try.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome?> SpreadAsync(
         CoordinatedWrite request,
@@ -152,7 +151,7 @@ internal sealed partial class Coordinator
             minted?.Invoke(local.Newest);
             if (write.Covers == Coverage.Held)
             {
-                // From here on others may have read this try, and may write with it in view. So the write covers no more than it does now.
+                // Others may now read this try and build on it, so retries must not replace more than it did.
                 write = write with { Seen = local.Seen, Covers = Coverage.Seen };
             }
 
@@ -208,7 +207,7 @@ internal sealed partial class Coordinator
                 && request.Cluster.PositionOfSelf(request.Slot) >= 0 == self >= 0;
             if (written.State == WriteState.Done && written.Higher != default && written.Higher >= local.Newest.Time && canMint)
             {
-                // An equal reading is not enough to win: then the actors decide.
+                // An equal reading may lose, because ties are broken by actor.
                 write = write with { Above = written.Higher };
                 continue;
             }
@@ -335,8 +334,8 @@ internal sealed partial class Coordinator
         }
     }
 
-    // Returns the owner in whose place this node writes if it is none itself. An owner and its stand-in count as one copy, so that is the
-    // first one that is away, if any is. At least one owner of every slot is still a member.
+    // Returns the owner that this node stands in for. An owner and its stand-in count as one copy, so it picks the first unreachable one,
+    // if any. At least one owner of every slot is still a member.
     private int OwnerToStandInFor(CoordinatedWrite request)
     {
         var owners = request.Cluster.Ring.AllOwners(request.Slot);
@@ -359,7 +358,7 @@ internal sealed partial class Coordinator
         return first;
     }
 
-    // An earlier round was stored, below a higher dot, and stays stored, whatever became of the next round.
+    // The outcome is unknown even if the retry was refused, because the earlier try remains stored below a higher dot.
     private static WriteOutcome.Unknown Superseded(CoordinatedWrite request, ClientWrite write, string detail) =>
         new(
             request.Needed.Most,
@@ -370,7 +369,7 @@ internal sealed partial class Coordinator
             Context = ContextOf(request, write),
         };
 
-    // Returns the context that a write found out itself and replaces: a retry has to use the same one.
+    // Returns the context that a replacing write has read for itself. A retry must use the same one.
     private static ContextToken? ContextOf(CoordinatedWrite request, ClientWrite write) =>
         request.Replaces ? Token(request.Cluster, request.Slot, write.Seen) : null;
 
@@ -436,7 +435,7 @@ internal sealed partial class Coordinator
             _ => throw new InvalidOperationException($"a write was decided as {written.State}"),
         };
 
-    /// <summary>Returns the outcome of a write that this node's copy has refused. <paramref name="reason"/>: that of the store.</summary>
+    /// <summary>Returns the outcome of a write that this node's copy has refused. <paramref name="reason"/>: the store's outcome.</summary>
     public WriteOutcome.NotDone Refused(in LocalWrite local, StoreWrite reason) =>
         local.Refusal switch
         {
@@ -482,7 +481,7 @@ internal sealed partial class Coordinator
     /// <param name="Answers">The answers of the owners, by their positions; null where there is none.</param>
     internal sealed record FirstTry(LocalWrite Local, PeerReply?[] Answers)
     {
-        /// <summary>The notices of a write that heeds holds; null for any other.</summary>
+        /// <summary>The notices of a write that respects holds; null for any other.</summary>
         public OrderedWrite? Ordered { get; init; }
     }
 }

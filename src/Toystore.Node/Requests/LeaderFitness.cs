@@ -17,10 +17,12 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCluster cluster, ClusterClock time)
 {
-    /// <summary>The refusal of a node that could try, and will if no other can. Its text is part of the peer protocol.</summary>
+    /// <summary>
+    /// The refusal of a node that has given up leading, but still leads as a last resort. Its text is part of the peer protocol.
+    /// </summary>
     public static readonly PeerReply.Refused Resigned = new(StoreWrite.Overloaded, "The node has given up leading the key's slot.");
 
-    // A disk near its reserve is full and has room by turns, and the roles must not move each time.
+    // A disk near its reserve flips between full and writable, and leadership must not move each time.
     private static readonly TimeSpan Probation = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LastResortLasts = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefusalLasts = TimeSpan.FromMilliseconds(100);
@@ -76,7 +78,7 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
         return refused is null ? null : LeaderSearch.OutcomeOf(refused);
     }
 
-    // Trouble also starts the probation anew.
+    // Also restarts the probation period if there is trouble.
     private bool IsInTrouble()
     {
         if (store.Writable == StoreWrite.Done && leaders.Detours is null && time.State != ClockState.Distrusted)

@@ -145,7 +145,7 @@ internal sealed partial class ReadGathering : Gathering
         }
     }
 
-    /// <summary>Returns the owners that answered that they do not know.</summary>
+    /// <summary>Returns the owners that reported that they may have lost data of the key.</summary>
     public OwnerSet Unknowing()
     {
         var unknowing = default(OwnerSet);
@@ -172,7 +172,7 @@ internal sealed partial class ReadGathering : Gathering
         }
     }
 
-    /// <summary>Adds to the result of this read, once it is decided, whether this node's copy has had a part in it.</summary>
+    /// <summary>Records in the result of a decided read whether this node's copy was included.</summary>
     public QuorumReading WithOwnPart(QuorumReading reading)
     {
         var isLeftOut = _self < 0 && _cluster.PositionToRead(_slot) >= 0;
@@ -183,7 +183,7 @@ internal sealed partial class ReadGathering : Gathering
         };
     }
 
-    /// <summary>The members that have been asked, without owners whose turn came when the time was up.</summary>
+    /// <summary>The members that were asked before the deadline.</summary>
     public OwnerSet Asked
     {
         get
@@ -298,7 +298,7 @@ internal sealed partial class ReadGathering : Gathering
             }
         }
 
-        // A read that heeds holds must not fall back while it has not asked every owner.
+        // A read that respects holds must not fall back while it has not asked every owner.
         enough = enough && !(_isLate && _order != ReadOrder.None);
 
         // An owner that did not answer lately may not answer now either: another one, or a stand-in, is asked before the time is up.
@@ -403,7 +403,7 @@ internal sealed partial class ReadGathering : Gathering
         {
             _underway--;
 
-            // An answer after the decision is no part of the read: it would be returned without being written back.
+            // Ignore answers after the decision, or their data would be returned without being written back.
             switch (reply)
             {
                 case PeerReply when _decided:

@@ -14,13 +14,13 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Plain reads and writes that a client has sent together, carried out as one step on the thread that received them, where the last write
-/// wins. It takes requests that two owners at most have to be asked about first. Writes to keys of which this node has no copy go to one of
-/// their owners, which makes a batch of them. Whatever it does not take goes through <see cref="Router"/>.
+/// Plain last-write-wins reads and writes that run together on the thread that received them. A request can join if it has to consult at
+/// most two owners first. Writes of keys that this node does not own are forwarded to an owner, which batches them in turn. All other
+/// requests go through <see cref="Router"/>.
 /// </summary>
 /// <remarks>
-/// The caller adds request after request, and then calls <see cref="EndAsync(Deadline?)"/> soon: their time runs from the first one. A read
-/// does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
+/// The caller adds its requests, and then promptly calls <see cref="EndAsync(Deadline?)"/>, because the timeout starts with the first one.
+/// A read does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
 internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
 {
@@ -103,7 +103,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
     /// <summary>
     /// Prepares a write, which may still fail in <see cref="EndAsync(Deadline?)"/>. The key is copied; the value must stay as it is until
-    /// the batch has ended. Returns false if the key has to be written in another way. <paramref name="details"/>: only for a batch that
+    /// the batch has ended. Returns false if the key has to be written outside the batch. <paramref name="details"/>: only for a batch that
     /// <see cref="IsRouted"/>. <paramref name="order"/>: null for a write of this node's Redis clients.
     /// </summary>
     public bool TryWrite(
@@ -140,15 +140,16 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             return Leave(false);
         }
 
-        // Writes that only this node stores end in another way than those that others store, too. And this node's copy counts as an answer
-        // to the question for the last write, which it is only if the node knows all that it should.
+        // Unreplicated and replicated writes finish differently, so they cannot share a batch. Also, this node's copy counts as one answer
+        // about the last write, which is valid only if the node has lost no data of the slot.
         var isOnlyCopy = _cluster.Ring.QuorumsOf(slot).Copies == 1;
         if ((_writes.Count > 0 && _writes.HaveOtherOwners == isOnlyCopy) || (!isOnlyCopy && parts.Replica.Known?.Knows(slot) == false))
         {
             return Leave(false);
         }
 
-        // A store that refuses a write after it was sent costs this node its actor, so the router has to find another coordinator.
+        // If the store refused a write that was already sent, this node would have to switch actors. So let the router find another
+        // coordinator.
         var isDelete = details is { IsDelete: true };
         if (!isOnlyCopy && (!CanReplicate(slot) || (_writes.Count == 0 && !coordinator.CanStore(isDelete ? null : new Value(value)))))
         {
@@ -172,8 +173,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
     /// <summary>
     /// Ends the batch. Completes when its outcomes are known, or when the time of a request is up; ask for each with
-    /// <see cref="OutcomeOf"/> and <see cref="IsConfirmed"/>. <paramref name="within"/>: when whoever sent the requests stops waiting; null
-    /// for the time that a request has, from when the first one joined.
+    /// <see cref="OutcomeOf"/> and <see cref="IsConfirmed"/>. <paramref name="within"/>: the sender's deadline; null for the default
+    /// timeout, counted from the first request.
     /// </summary>
     public ValueTask EndAsync(Deadline? within = null)
     {
@@ -186,7 +187,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes) - parts.Time.GetElapsedTime(Began), parts.Time);
         if ((within is not null || _places.Count > 0) && deadline.HasPassed(parts.Time))
         {
-            // The client may have given up and written the key again, so its writes are not tried in another way either.
+            // The client may have given up and written the key again, so its writes are not retried outside the batch either.
             _refusal = within is null ? TooLate : null;
             _places.Clear();
             return default;
@@ -196,8 +197,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     }
 
     /// <summary>
-    /// Returns the outcome of a write of the ended batch, by the order in which they joined. Null if nothing was done: the key has to be
-    /// written in another way.
+    /// Returns a write's outcome by its index, after the batch has ended. Null if nothing was done, and the caller must retry it outside
+    /// the batch.
     /// </summary>
     public WriteOutcome? OutcomeOf(int write) =>
         _places.Count == 0 ? _refusal
@@ -205,8 +206,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         : Router.OutcomeOfPlain(_forwarded![~_places[write]]);
 
     /// <summary>
-    /// True if a read of the ended batch, by the order in which they joined, may be shown: no other owner has to confirm it, or that one
-    /// holds the same and knows all that it should. Otherwise the key has to be read in another way.
+    /// True if the read with this index is valid, after the batch has ended: either it needs no confirmation, or another owner has a
+    /// complete, identical copy. Otherwise the caller must retry it outside the batch.
     /// </summary>
     public bool IsConfirmed(int read)
     {
@@ -233,8 +234,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     public bool HasOneOrder => parts.Cluster.Now.HasOneOrder;
 
     /// <summary>
-    /// Returns true if the value of a read was awaited, by the order in which they joined, and what it is if the read is confirmed; null if
-    /// there is none.
+    /// Returns true if the read with this index fetched its value from another owner. <paramref name="value"/> is valid only if the read is
+    /// confirmed, and is null if the key has no value.
     /// </summary>
     public bool TryValueOf(int read, out ReadOnlyMemory<byte>? value)
     {
@@ -287,14 +288,14 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         await (_forwarded?.UntilAsync(deadline) ?? default);
     }
 
-    // A batch that nothing has joined does not exist: the next request begins under the topology of its own moment.
+    // An empty batch drops its snapshot, so that the next request uses the current topology.
     private T Leave<T>(T refusal)
     {
         _cluster = _reads.Count + _places.Count == 0 ? null : _cluster;
         return refusal;
     }
 
-    // Asks another owner for its digest or its last write, if `needed` owners have to know, this one included. Returns false if none is
+    // Asks another owner for its digest or its last write, unless this node alone makes up the `needed` owners. Returns false if none is
     // likely to answer. The key is not copied.
     private bool MayAsk(int needed, Slot slot, Key key, bool wantsDigest, out int number, ulong notice = 0)
     {
@@ -320,7 +321,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         return true;
     }
 
-    // Asks one owner for the value of a key of which this node has no copy, and another one for the digest if two have to know it.
+    // Fetches a key that this node does not own from one owner, and its digest from a second one if R is 2.
     private bool TryAskForValue(Key key, Slot slot)
     {
         var needed = _cluster!.Ring.QuorumsOf(slot).Reads;
@@ -412,7 +413,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         return (isUp, isDown);
     }
 
-    // A read. Question: the number of the one that has to confirm it, or NoQuestion.
+    // A batched read. Question is the index of the request that confirms it, or NoQuestion.
     private readonly record struct PlainRead(int Question, ulong Digest)
     {
         /// <summary>The number of the question for the value; <see cref="NoQuestion"/> if it was here.</summary>
@@ -448,7 +449,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 /// <summary>The results of beginning a read in a <see cref="RequestBatch"/>.</summary>
 internal enum BatchRead
 {
-    /// <summary>The key has to be read in another way.</summary>
+    /// <summary>The key has to be read outside the batch.</summary>
     NotTaken,
 
     /// <summary>This node's copy shows a value.</summary>

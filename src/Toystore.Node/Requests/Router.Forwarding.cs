@@ -296,8 +296,8 @@ internal sealed partial class Router
         return search.Refusal;
     }
 
-    // WasReached: true if the node was sent the request. No outcome: the owners have changed, nothing was stored, and this node has the
-    // newer topology.
+    // WasReached: true if the node was sent the request. The outcome is null if the owners have changed, nothing was stored, and this node
+    // has the newer topology.
     private async ValueTask<(WriteOutcome? Outcome, bool WasReached)> AskToWriteAsync(
         ClusterSnapshot snapshot,
         NodeId node,
@@ -350,9 +350,7 @@ internal sealed partial class Router
             _ => throw new InvalidOperationException($"a coordinated write is not answered by {reply.GetType().Name}"),
         };
 
-    /// <summary>
-    /// Returns the outcome of a plain write that an owner was asked to coordinate together with others. Null if nothing was done.
-    /// </summary>
+    /// <summary>Returns the outcome of a plain write that was forwarded in a batch. Null if nothing was done.</summary>
     public static WriteOutcome? OutcomeOfPlain(in BatchCalls.Call call) =>
         call.Reply switch
         {

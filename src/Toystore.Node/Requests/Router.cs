@@ -23,7 +23,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The reason why a node that may know less than it once did answers no request.</summary>
+    /// <summary>The error message of a node that answers no requests because its disk was rolled back.</summary>
     public const string InDoubt =
         "The disk of this node is an older copy of itself. The node serves no requests until it has read the newest topology from a majority of the acceptors. Ask another node.";
     private static readonly ReadOptions DefaultRead = new();

@@ -5,17 +5,17 @@ using Toystore.Node.Access;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// A client with its rights. These are looked up anew whenever the users have changed, so a connection or a page that stays open loses what
-/// its user loses. Safe to call from any thread.
+/// A client and its rights. The rights are looked up again whenever the users change, so revoking one also affects open connections and
+/// pages. Safe to call from any thread.
 /// </summary>
 internal sealed class Caller(DoorAccess access, Identity identity, Origin origin)
 {
     private volatile Judged? _judged;
 
-    /// <summary>The proof that the client has given.</summary>
+    /// <summary>The identity that the client has authenticated with.</summary>
     public Identity Identity => identity;
 
-    /// <summary>The place from which the client comes.</summary>
+    /// <summary>The client's address and protocol.</summary>
     public Origin Origin => origin;
 
     /// <summary>The access control that has made this caller.</summary>
@@ -24,13 +24,13 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
     /// <summary>The name of the user.</summary>
     public string Name => Now.Name;
 
-    /// <summary>The rights at this moment; null for a stranger.</summary>
+    /// <summary>The current rights; null if the client is not authenticated.</summary>
     public Permit? Permit => identity.Session is { } session && session.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
 
-    /// <summary>True unless the client is a stranger.</summary>
+    /// <summary>True if the client is authenticated, or need not be.</summary>
     public bool IsIn => Permit is not null;
 
-    /// <summary>The audit log, if it is to have the use of some keys; null otherwise.</summary>
+    /// <summary>The audit log, if it records access to any keys; null otherwise.</summary>
     public AuditLog? DataAudit { get; } = access.Node?.Audit is { HasData: true } audit ? audit : null;
 
     /// <summary>True if no request about data needs a check, or a line in the audit log.</summary>
@@ -48,7 +48,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
             Key = access.Node?.Audit.Shown(key),
         };
 
-    /// <summary>Makes sure that the caller has a right, and logs a refusal.</summary>
+    /// <summary>Checks that the caller has a right, and logs a refusal.</summary>
     /// <exception cref="NotAllowedException">It has not.</exception>
     public void Require(Right right)
     {
@@ -61,8 +61,8 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
         }
     }
 
-    /// <summary>Makes sure that the caller has a right for a use of a key. Logs a refusal, and the use if the audit log wants it.</summary>
-    /// <exception cref="NotAllowedException">It has not, or the audit log is strict and has no room.</exception>
+    /// <summary>Checks that the caller may use a key in this way. Logs a refusal, and also the access if the key is audited.</summary>
+    /// <exception cref="NotAllowedException">The caller lacks the right, or the audit log is strict and full.</exception>
     public void Require(Right right, ReadOnlySpan<byte> key, KeyUse use, string? requestId = null)
     {
         if (Permit?.May(right, key, use) != true)
@@ -94,7 +94,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
         }
     }
 
-    /// <summary>Makes sure that the caller has a right for a channel, and logs a refusal.</summary>
+    /// <summary>Checks that the caller has a right for a channel, and logs a refusal.</summary>
     /// <exception cref="NotAllowedException">It has not.</exception>
     public void RequireChannel(Right right, byte[] channel)
     {
@@ -107,14 +107,14 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
         }
     }
 
-    /// <summary>Adds a line to the audit log. Returns false if it is missing, and the request must therefore be refused.</summary>
+    /// <summary>Adds a line to the audit log. Returns false if the request must be refused because the line was dropped.</summary>
     public bool Log(AuditEntry entry) => access.Node?.Audit is not { } log || log.Add(entry) || !log.IsStrict;
 
     /// <summary>Adds the line of a change to the audit log, and waits for the disk. Returns false if the change must be refused.</summary>
     public async ValueTask<bool> KeepAsync(AuditEntry entry) =>
         access.Node?.Audit is not { } log || await log.KeepAsync(entry) || !log.IsStrict;
 
-    /// <summary>The message for a caller that has become a stranger.</summary>
+    /// <summary>The message for a caller whose login has become invalid.</summary>
     public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
 
     private Judged Judge()
@@ -130,7 +130,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
 /// <summary>A caller may not do what it has asked for; nothing was done. The message says why, and what to do.</summary>
 internal sealed class NotAllowedException(string message) : Exception(message)
 {
-    /// <summary>The sentence for a request that a strict audit log could not take.</summary>
+    /// <summary>The error message for a request that a strict audit log could not record.</summary>
     public const string UnloggedText = "The audit log of this node cannot keep up, or cannot be written; nothing was done. Try again.";
 
     /// <summary>True if the caller has the right, but a strict audit log could not take its line.</summary>

@@ -3,7 +3,7 @@ using Toystore.Node.Insight;
 
 namespace Toystore.Server.Access;
 
-/// <summary>The store for one caller, whom the slow log names.</summary>
+/// <summary>Wraps the store, so that the slow log can name the caller.</summary>
 internal sealed class CallerStore(IToystore store, ToystoreNode node, Caller caller) : ObservedStore(store, node.Activity, IHasClock.Of(node))
 {
     /// <inheritdoc/>

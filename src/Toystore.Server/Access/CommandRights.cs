@@ -3,12 +3,10 @@ using Toystore.Core.Access;
 
 namespace Toystore.Server.Access;
 
-/// <summary>Checks and logs a caller's Redis commands, whichever protocol has brought them.</summary>
+/// <summary>Authorizes and audits a caller's Redis commands, over any protocol.</summary>
 internal static class CommandRights
 {
-    /// <summary>
-    /// Returns the user whose rights hold for the commands that a caller's scripts call; null if these may do everything.
-    /// </summary>
+    /// <summary>Returns the user whose rights apply inside a caller's scripts; null if they are unrestricted.</summary>
     public static string? UserOfScripts(this Caller caller) => caller.Permit is { IsUnrestricted: true } ? null : caller.Name;
 
     /// <summary>Returns why a command about keys is refused; <c>default</c> if it is allowed.</summary>
@@ -19,8 +17,8 @@ internal static class CommandRights
         return denial.IsThere ? denial : permit.JudgeUnnamed(right, request);
     }
 
-    /// <summary>Makes sure that the caller may run all of some commands about keys, and logs a refusal or their use.</summary>
-    /// <exception cref="NotAllowedException">It may not, or the audit log is strict and full.</exception>
+    /// <summary>Checks that the caller may run all of the given key commands, and logs the refusal or the access.</summary>
+    /// <exception cref="NotAllowedException">A command is not allowed, or the audit log is strict and full.</exception>
     public static void RequireCommands(this Caller caller, IReadOnlyList<Words> requests, bool isTransaction)
     {
         if (caller.IsUnchecked)
@@ -63,7 +61,9 @@ internal static class CommandRights
         caller.Access.Refuse(entry, denial.Reason, entry.Key ?? right.Name, isQueued ? "multi" : "toplevel");
     }
 
-    /// <summary>Logs the use of keys by a request that is about to run. Returns false if it must not, since a line is missing.</summary>
+    /// <summary>
+    /// Logs the use of keys by a request that is about to run. Returns false if it must be refused because a line was dropped.
+    /// </summary>
     public static bool TryLogUse(this Caller caller, Right right, Words request, KeyPlaces keys, bool usesUnnamedKeys)
     {
         if (caller.DataAudit is not { } audit)

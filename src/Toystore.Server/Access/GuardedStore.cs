@@ -5,7 +5,7 @@ using Toystore.Core.Access;
 
 namespace Toystore.Server.Access;
 
-/// <summary>The store as one caller may use it. Each call asks for its right anew, and listings show only what may be read.</summary>
+/// <summary>Checks a caller's rights on every call to the store, and filters listings to the keys that it may read.</summary>
 /// <param name="store">The store.</param>
 /// <param name="caller">The caller.</param>
 /// <param name="throws">True to refuse with a <see cref="NotAllowedException"/>; false to refuse with an outcome that is invalid.</param>
@@ -230,7 +230,7 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // The right is gone, which the next line reports.
+                // The right was revoked, so the next line throws.
             }
 
             caller.RequireChannel(right, name);
@@ -238,7 +238,7 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
         }
     }
 
-    // An expiry deletes the elements that are there, too.
+    // Setting an expiry counts as deleting the existing elements.
     private static bool Deletes(ElementWriteOptions? options) => options is { Replaces: true } or { ExpiresAt: not null };
 
     // The outcome of a conditional write tells whether there is a value.

@@ -7,7 +7,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The door's side of the commands about keys (<see cref="StoreCommands"/>), most of which the first owner of their slot runs.
+/// The endpoint's side of the commands about keys (<see cref="StoreCommands"/>), most of which run at their slot's leader.
 /// </summary>
 /// <param name="node">The node; null if the door stands in front of another store, which has only strings.</param>
 internal sealed class OwnerCommands(ToystoreNode? node)

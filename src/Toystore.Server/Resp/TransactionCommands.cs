@@ -6,8 +6,8 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their first owner as one job, with the versions that
-/// <c>WATCH</c> has read. Commands of the door, such as <c>PUBLISH</c>, run when that has been stored.
+/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their leader as one job, with the versions that
+/// <c>WATCH</c> has read. The endpoint's own commands, such as <c>PUBLISH</c>, run when that has been stored.
 /// </summary>
 internal static class TransactionCommands
 {

@@ -7,8 +7,8 @@ using Toystore.Tests.Server.Resp;
 namespace Toystore.Tests.Server.Access;
 
 /// <summary>
-/// A user that is limited to some databases, on every way to the others. Database 0 has the key <c>k</c>, and database 1 has <c>k</c> and
-/// <c>hidden</c>. In requests, <c>^</c> stands for the reserved prefix of database 1.
+/// Tries every way for a user to reach a database that it has no rights to. Database 0 has the key <c>k</c>, and database 1 has <c>k</c>
+/// and <c>hidden</c>. In requests, <c>^</c> stands for the reserved prefix of database 1.
 /// </summary>
 public sealed class DatabaseRightsTests : IAsyncLifetime
 {

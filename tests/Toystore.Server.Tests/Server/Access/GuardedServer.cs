@@ -12,7 +12,7 @@ using Endpoint = Toystore.Core.Placement.Endpoint;
 
 namespace Toystore.Tests.Server.Access;
 
-/// <summary>A real node in this process, the only member of its cluster, with a token and both doors.</summary>
+/// <summary>A real node in this process, the only member of its cluster, with a token and both endpoints.</summary>
 internal sealed class GuardedServer : IAsyncDisposable
 {
     public const string Token = "a-token-that-nobody-guesses";
@@ -77,7 +77,7 @@ internal sealed class GuardedServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Gives a user these rules, beside being on and having <see cref="Secret"/>.</summary>
+    /// <summary>Resets a user to be enabled, with <see cref="Secret"/> and these rules.</summary>
     public Task SetAsync(string name, string rules) => ChangeAsync(name, ["reset", "on", $">{Secret}", .. rules.Split(' ')]);
 
     public async Task ChangeAsync(string name, string[]? rules)
@@ -86,7 +86,7 @@ internal sealed class GuardedServer : IAsyncDisposable
         Assert.True(report.Done, report.Summary);
     }
 
-    /// <summary>Connects to the Redis door as a user, or with the token.</summary>
+    /// <summary>Connects to the Redis endpoint as a user, or with the token.</summary>
     public async Task<RespClient> ConnectAsync(string? user = null, string from = "127.0.0.1")
     {
         var client = Resp.Connect(from);

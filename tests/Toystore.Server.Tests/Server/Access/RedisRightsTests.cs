@@ -7,7 +7,7 @@ using Toystore.Tests.Server.Resp;
 
 namespace Toystore.Tests.Server.Access;
 
-/// <summary>Users at the Redis door, and the ways around their rights that have to be closed.</summary>
+/// <summary>User rights over the Redis protocol, including attempts to get around them.</summary>
 public sealed class RedisRightsTests
 {
     private const string NoKey = "-NOPERM No permissions to access a key";
