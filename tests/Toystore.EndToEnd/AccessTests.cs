@@ -18,7 +18,7 @@ public sealed class AccessTests : RealProcessTests
     [Theory]
     [InlineData("--http", "HTTP")]
     [InlineData("--redis", "Redis clients")]
-    public async Task A_node_that_others_could_reach_does_not_start_without_asking_them_who_they_are(string door, string name)
+    public async Task A_reachable_node_does_not_start_without_authentication(string door, string name)
     {
         var ports = FreePorts.Take(3);
         string[] words =
@@ -39,7 +39,7 @@ public sealed class AccessTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Every_door_asks_for_the_token_and_nobody_reads_it_anywhere()
+    public async Task Every_endpoint_requires_the_token_and_it_is_never_disclosed()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Token = Token });
         var node = cluster[1];
@@ -112,7 +112,7 @@ public sealed class AccessTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Strangers_are_answered_as_by_a_redis_with_a_password()
+    public async Task Unauthenticated_clients_get_the_same_replies_as_from_Redis()
     {
         string[][] requests =
         [
@@ -161,7 +161,7 @@ public sealed class AccessTests : RealProcessTests
     }
 
     [Fact]
-    public async Task With_a_certificate_all_doors_speak_tls_and_one_of_a_client_is_as_good_as_the_token()
+    public async Task All_endpoints_speak_TLS_and_a_client_certificate_replaces_the_token()
     {
         using var authority = new Authority(Root);
         var (server, client) = (

@@ -15,7 +15,7 @@ public sealed class BackupTests : RealProcessTests
     private string Place => Path.Combine(Root, "backups");
 
     [Fact]
-    public async Task What_was_done_before_a_backup_is_restored_elsewhere_whatever_is_killed_or_joins_meanwhile()
+    public async Task Writes_before_a_backup_are_restored_elsewhere_whatever_is_killed_or_joins_meanwhile()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         using var client = cluster[1].Connect();

@@ -61,7 +61,7 @@ public sealed class CachingTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Whatever_one_instance_sets_or_removes_the_others_forget_also_through_a_cluster_elsewhere()
+    public async Task Sets_and_removals_invalidate_other_instances_through_a_remote_cluster_too()
     {
         const int Keys = 50;
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });

@@ -53,7 +53,7 @@ public sealed class CrowdTests : RealProcessTests
     }
 
     [Fact]
-    public async Task The_system_looks_after_Redis_clients_that_say_nothing()
+    public async Task Idle_Redis_connections_have_TCP_keepalive()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
         using var client = (await CrowdAsync(cluster[1].RedisPort, 1))[0];

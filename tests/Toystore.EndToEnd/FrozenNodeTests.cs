@@ -15,7 +15,7 @@ public sealed class FrozenNodeTests : RealProcessTests
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins, Timeout = TimeSpan.FromSeconds(1) };
 
     [Fact]
-    public async Task What_lay_in_the_sockets_of_a_frozen_node_replaces_nothing_that_was_written_since()
+    public async Task Requests_queued_at_a_frozen_node_do_not_overwrite_later_writes()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
         var (frozen, other, third) = (cluster[3], cluster[1], cluster[2]);

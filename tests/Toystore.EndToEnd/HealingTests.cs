@@ -18,7 +18,7 @@ public sealed class HealingTests : RealProcessTests
     private long _since;
 
     [Fact]
-    public async Task What_was_killed_wiped_and_cut_off_under_load_is_whole_again_and_nothing_acknowledged_is_lost_and_nothing_deleted_is_back()
+    public async Task Killed_wiped_and_partitioned_nodes_heal_without_losing_writes_or_reviving_deletes()
     {
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
         var cluster = await StartClusterAsync(

@@ -12,7 +12,7 @@ public sealed class LargeCollectionTests : RealProcessTests
     private const int Pushes = 20;
 
     [Fact]
-    public async Task All_are_read_from_the_disk_when_clients_ask_for_them_at_the_same_moment()
+    public async Task Large_lists_that_are_requested_together_all_load_within_the_heap_limit()
     {
         var cluster = NewCluster(new ClusterShape(1) { N = 1, Durability = "os" });
         cluster[1].Variables = [$"DOTNET_GCHeapHardLimit={HeapBytes:X}"];

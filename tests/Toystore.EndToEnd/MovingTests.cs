@@ -90,7 +90,7 @@ public sealed class MovingTests : RealProcessTests
     }
 
     [Fact]
-    public async Task What_Toystore_lacks_or_refuses_is_counted_and_named()
+    public async Task Unsupported_and_refused_keys_are_counted_and_named()
     {
         var starting = StartClusterAsync(new ClusterShape(1) { Durability = "os", ValueLimit = 4096 });
         var (port, redis) = await RedisAsync("--databases", "17", "--requirepass", "p@ss");

@@ -42,7 +42,7 @@ public sealed class RedisStringTests : RealProcessTests
 
     // The last words say goodbye; whoever has understood nothing of it closes the connection itself.
     [Fact]
-    public async Task What_is_typed_or_is_no_request_is_answered_as_by_redis()
+    public async Task Inline_and_malformed_requests_get_the_same_replies_as_from_Redis()
     {
         string[] all =
         [

@@ -10,7 +10,7 @@ namespace Toystore.EndToEnd;
 public sealed class RedisTests : RealProcessTests
 {
     [Fact]
-    public async Task What_a_browser_sends_is_not_taken_for_commands_and_a_client_that_has_said_all_is_answered_all()
+    public async Task HTTP_requests_are_not_run_as_commands_and_a_half_closed_client_gets_all_replies()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Durability = "os" });
         using var browser = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);

@@ -62,7 +62,7 @@ public sealed class ReplacingTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Both_sides_of_a_broken_network_keep_what_they_wrote_and_every_node_shows_both_afterwards()
+    public async Task Both_sides_of_a_partition_keep_what_they_wrote_and_every_node_shows_both_afterwards()
     {
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
         var cluster = await StartClusterAsync(

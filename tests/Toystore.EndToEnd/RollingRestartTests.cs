@@ -51,7 +51,7 @@ public sealed class RollingRestartTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_node_stays_where_another_is_down_already()
+    public async Task Drain_is_refused_without_force_while_another_node_is_down()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         await cluster[3].KillAsync();

@@ -15,7 +15,7 @@ public sealed class SteeringTests : RealProcessTests
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task A_node_killed_under_load_costs_each_request_one_wait_at_most_and_none_once_it_is_held_dead()
+    public async Task A_node_killed_under_load_costs_each_request_one_wait_at_most_and_none_once_it_is_declared_dead()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
         var (killed, others) = (cluster[3], cluster.Nodes.Where((_, i) => i != 2).ToList());

@@ -6,7 +6,7 @@ namespace Toystore.EndToEnd;
 public sealed class StopTests : RealProcessTests
 {
     [Fact]
-    public async Task A_node_that_is_stopped_while_it_starts_has_ended_well()
+    public async Task A_node_that_is_stopped_during_startup_exits_cleanly()
     {
         var node = NewCluster(new ClusterShape(1) { LogLevel = "Debug" })[1];
         node.Start();

@@ -19,7 +19,7 @@ public sealed class TracingTests : RealProcessTests
     private const string Client = "b7ad6b7169203331";
 
     [Fact]
-    public async Task The_trace_of_a_put_shows_the_door_the_coordinator_the_replicas_and_their_stores()
+    public async Task The_trace_of_a_put_shows_the_endpoint_the_coordinator_the_replicas_and_their_stores()
     {
         var ended = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener

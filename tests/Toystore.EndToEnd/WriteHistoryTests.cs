@@ -19,7 +19,7 @@ public sealed class WriteHistoryTests
     [InlineData("two", "beside")]
     [InlineData("three", "beside")]
     [InlineData("three", "two", "beside")]
-    public void What_may_be_is_accepted(params string[] shown) => Assert.Null(_history.Explain("key", shown.ToHashSet()));
+    public void A_possible_read_result_is_accepted(params string[] shown) => Assert.Null(_history.Explain("key", shown.ToHashSet()));
 
     [Theory]
     [InlineData("'two' was acknowledged and is lost", "beside")]
@@ -29,7 +29,7 @@ public sealed class WriteHistoryTests
     [InlineData("'one' was replaced by an acknowledged write and is back", "one", "two", "beside")]
     [InlineData("'other' was never written", "two", "beside", "other")]
     [InlineData("'refused' was not done", "two", "beside", "refused")]
-    public void What_may_not_be_is_named(string problem, params string[] shown) =>
+    public void An_impossible_read_result_is_explained(string problem, params string[] shown) =>
         Assert.StartsWith(problem, _history.Explain("key", shown.ToHashSet()), StringComparison.Ordinal);
 
     [Theory]

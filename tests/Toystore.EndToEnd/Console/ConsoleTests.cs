@@ -10,7 +10,7 @@ public sealed class ConsoleTests : RealProcessTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_first_thing_that_is_drawn_has_the_colours_that_stay(bool isDark)
+    public async Task The_first_paint_already_has_the_final_colours(bool isDark)
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
         await using var browser = await Browser.StartAsync();
@@ -52,7 +52,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_dead_node_is_seen_where_one_looks_and_is_well_again_when_it_is_back()
+    public async Task A_dead_node_is_shown_as_dead_and_as_healthy_after_its_restart()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
         await using var browser = await Browser.StartAsync();
@@ -217,7 +217,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_ring_of_a_hundred_members_is_drawn_for_who_knows_the_token()
+    public async Task A_ring_of_a_hundred_members_is_drawn_after_a_login_with_the_token()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Token = "a-token-that-nobody-guesses" });
         await using var browser = await Browser.StartAsync();

@@ -69,7 +69,7 @@ public sealed class PlayTests : LocalClusterTests
     }
 
     [Fact]
-    public async Task Nobody_can_play_with_other_clusters()
+    public async Task The_Play_page_is_available_only_for_a_local_cluster()
     {
         await using var browser = await Browser.StartAsync();
         var cluster = await StartClusterAsync(new ClusterShape(1));

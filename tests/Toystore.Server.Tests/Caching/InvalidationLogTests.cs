@@ -6,7 +6,7 @@ namespace Toystore.Tests.Caching;
 public sealed class InvalidationLogTests
 {
     [Fact]
-    public void What_one_instance_tells_each_other_one_hears_once() =>
+    public void Each_other_instance_receives_an_invalidation_once() =>
         TestCluster.Run(async cluster =>
         {
             var logs = Enumerable.Range(0, 3).Select(node => new InvalidationLog(cluster[node], "cache:", cluster.Time)).ToList();
@@ -24,7 +24,7 @@ public sealed class InvalidationLogTests
         });
 
     [Fact]
-    public void Nothing_is_missed_by_whoever_listens_while_others_tell_and_time_goes_by() =>
+    public void A_listener_misses_no_invalidation_from_concurrent_senders() =>
         TestCluster.Run(async cluster =>
         {
             var (heard, isOver) = (new List<string>(), false);
@@ -56,7 +56,7 @@ public sealed class InvalidationLogTests
         });
 
     [Fact]
-    public void When_there_is_too_much_to_tell_everything_is_forgotten() =>
+    public void Too_many_invalidations_clear_the_whole_local_cache() =>
         TestCluster.Run(async cluster =>
         {
             var (teller, listener) = (
@@ -76,7 +76,7 @@ public sealed class InvalidationLogTests
         });
 
     [Fact]
-    public void It_leaves_nothing_behind() =>
+    public void Invalidation_records_expire() =>
         TestCluster.Run(async cluster =>
         {
             await new InvalidationLog(cluster[0], "cache:", cluster.Time).TellAsync(InvalidationKind.Entry, "key");

@@ -12,7 +12,7 @@ public sealed class ToystoreDistributedCacheTests
     private static readonly DistributedCacheEntryOptions Forever = new();
 
     [Fact]
-    public void What_one_instance_sets_another_one_gets_until_it_is_removed() =>
+    public void An_entry_is_visible_to_other_instances_until_it_is_removed() =>
         TestCluster.Run(async cluster =>
         {
             var (one, other) = (CacheAt(cluster, 0), CacheAt(cluster, 1));
@@ -29,7 +29,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void An_empty_value_is_a_value() =>
+    public void An_empty_value_is_not_a_miss() =>
         TestCluster.Run(async cluster =>
         {
             await CacheAt(cluster, 0).SetAsync("k", [], Forever, Cancel);
@@ -110,7 +110,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void A_time_longer_than_any_calendar_is_for_ever() =>
+    public void An_expiration_beyond_the_calendar_never_expires() =>
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);
@@ -145,7 +145,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void Keys_that_differ_in_half_an_emoji_are_two() =>
+    public void Keys_that_differ_in_half_an_emoji_are_distinct() =>
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);
@@ -158,7 +158,7 @@ public sealed class ToystoreDistributedCacheTests
     // As ASP.NET Core's sessions ask, each on a thread of the pool. The store answers only when all have asked: there have to be threads
     // for all of them at once, and for the answers.
     [Fact]
-    public async Task Callers_that_cannot_wait_otherwise_do_not_wait_for_each_other()
+    public async Task Synchronous_callers_do_not_starve_the_thread_pool()
     {
         const int Callers = 300;
         var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -187,7 +187,7 @@ public sealed class ToystoreDistributedCacheTests
     }
 
     [Fact]
-    public void A_use_does_not_bring_back_what_is_replaced_meanwhile() =>
+    public void Renewing_a_sliding_entry_does_not_undo_a_concurrent_set() =>
         TestCluster.Run(async cluster =>
         {
             var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(10) };
@@ -204,7 +204,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void What_makes_no_sense_is_refused_with_a_reason() =>
+    public void Invalid_arguments_are_refused_with_a_reason() =>
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);
@@ -221,7 +221,7 @@ public sealed class ToystoreDistributedCacheTests
 
     // Another instance may have told of a key that is too long for the cluster: what came with it must still be forgotten.
     [Fact]
-    public void What_is_forgotten_in_memory_alone_may_have_any_name_and_stays_in_the_cluster() =>
+    public void A_local_invalidation_accepts_any_key_and_leaves_the_cluster_entry() =>
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);
@@ -232,7 +232,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void What_is_no_entry_of_a_cache_is_a_miss_and_gives_way() =>
+    public void A_foreign_value_is_a_miss_and_can_be_overwritten() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "cache:k", "something else");
@@ -243,7 +243,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void Without_enough_owners_it_says_so() =>
+    public void Calls_throw_without_a_quorum() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Crash(1);

@@ -17,7 +17,7 @@ public sealed class ToystoreHybridCacheTests
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     [Fact]
-    public void Whoever_did_not_hear_the_cluster_for_a_while_forgets_everything_once() =>
+    public void An_instance_that_lost_contact_clears_its_local_cache_once() =>
         TestCluster.Run(async cluster =>
         {
             var memory = new Memory();
@@ -41,7 +41,7 @@ public sealed class ToystoreHybridCacheTests
         });
 
     [Fact]
-    public void What_was_told_is_not_lost_with_a_read_that_fails_half_way() =>
+    public void A_read_that_fails_halfway_loses_no_invalidation() =>
         TestCluster.Run(async cluster =>
         {
             var store = new Fickle(cluster[1]);
@@ -53,7 +53,7 @@ public sealed class ToystoreHybridCacheTests
         });
 
     [Fact]
-    public void An_instance_that_hardly_ever_asks_what_others_have_changed_listens_all_the_same() =>
+    public void The_longest_invalidation_interval_is_accepted() =>
         TestCluster.Run(async cluster =>
         {
             var services = new ServiceCollection().AddToystoreDistributedCache(options => options.InvalidationInterval = TimeSpan.MaxValue);
@@ -68,7 +68,7 @@ public sealed class ToystoreHybridCacheTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_entry_for_ever_reaches_the_cluster(bool isDefault)
+    public async Task An_entry_that_never_expires_is_stored_in_the_cluster(bool isDefault)
     {
         var forEver = new HybridCacheEntryOptions { Expiration = TimeSpan.MaxValue };
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());

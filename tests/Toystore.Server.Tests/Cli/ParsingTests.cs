@@ -39,7 +39,7 @@ public sealed class ParsingTests
     [InlineData("1y")]
     [InlineData("99999999999d")]
     [InlineData("NaN")]
-    public void What_is_no_duration_is_refused(string? text) => Assert.False(Durations.TryParse(text, out _));
+    public void An_invalid_duration_is_refused(string? text) => Assert.False(Durations.TryParse(text, out _));
 
     [Theory]
     [InlineData("127.0.0.1:8101", "127.0.0.1", 8101, "http://127.0.0.1:8101/")]
@@ -58,7 +58,7 @@ public sealed class ParsingTests
     [InlineData("host:0")]
     [InlineData("host:65536")]
     [InlineData("a b:80")]
-    public void What_is_no_address_is_refused(string text) => Assert.False(NodeAddress.TryParse(text, out _));
+    public void An_invalid_address_is_refused(string text) => Assert.False(NodeAddress.TryParse(text, out _));
 
     [Theory]
     [InlineData("Required argument 'KEY'", "get")]

@@ -20,7 +20,7 @@ public sealed class PowerCutTests : IDisposable
     public void Dispose() => _disk.Dispose();
 
     [Fact]
-    public void Who_a_node_is_and_of_which_cluster_is_known_after_its_first_start()
+    public void The_node_id_and_cluster_id_survive_a_power_cut_after_the_first_start()
     {
         var cluster = ClusterIdFile.ReadOrCreate(_disk["data"], Guid.NewGuid(), "");
         new OwnId(_disk["data"]).Note(new NodeId(7));

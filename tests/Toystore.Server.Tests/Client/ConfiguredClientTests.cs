@@ -23,7 +23,7 @@ public sealed class ConfiguredClientTests
     }
 
     [Fact]
-    public void The_section_names_them_as_well_and_code_counts_more()
+    public void The_section_also_names_nodes_and_code_overrides_it()
     {
         var options = Read([("Toystore:Nodes:0", "10.0.0.9:8101"), ("Toystore:Token", "secret"), ("Toystore:RingInterval", "")], options =>
             options with
@@ -45,7 +45,7 @@ public sealed class ConfiguredClientTests
         "ConnectionStrings:toystore: Nodes:0 must be an address like 10.0.0.1:8101 or https://10.0.0.1:8101; it is \"10.0.0.1:x\"."
     )]
     [InlineData("10.0.0.1:8101,token=a b", "ConnectionStrings:toystore: A token must have only visible ASCII characters")]
-    public void What_is_wrong_with_a_connection_string_is_said(string text, string problem) =>
+    public void An_invalid_connection_string_is_explained(string text, string problem) =>
         Assert.StartsWith(
             problem,
             Assert.ThrowsAny<OptionsValidationException>(() => Read([("ConnectionStrings:toystore", text)])).Message,

@@ -35,5 +35,5 @@ public sealed class KeyPathTests
     [InlineData("%")]
     [InlineData("%4")]
     [InlineData("a%4g")]
-    public void What_is_no_encoded_key_is_refused(string text) => Assert.False(KeyPath.TryDecode(text, out _));
+    public void An_invalid_encoding_is_refused(string text) => Assert.False(KeyPath.TryDecode(text, out _));
 }

@@ -50,7 +50,7 @@ public sealed class ListAndClusterTests
     [InlineData("""{"keys":[],"next":"%"}""")]
     [InlineData("""{"keys":[""]}""")]
     [InlineData("{}")]
-    public async Task A_page_that_is_none_is_refused(string body)
+    public async Task A_malformed_page_is_refused(string body)
     {
         await using var node = await ScriptedNode.StartAsync(200, body);
         using var client = Client(node.Address);
@@ -68,7 +68,7 @@ public sealed class ListAndClusterTests
     }
 
     [Fact]
-    public async Task What_is_kept_for_whom_is_read_as_it_is_written()
+    public async Task The_hint_report_is_parsed()
     {
         await using var node = await ScriptedNode.StartAsync(
             200,
@@ -143,7 +143,7 @@ public sealed class ListAndClusterTests
     }
 
     [Fact]
-    public async Task What_happened_and_who_holds_what_are_read_as_they_are_written()
+    public async Task The_history_and_the_copies_of_a_key_are_parsed()
     {
         await using var node = await ScriptedNode.StartAsync(context =>
             ScriptedNode.WriteAsync(

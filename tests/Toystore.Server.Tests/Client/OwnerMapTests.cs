@@ -23,7 +23,7 @@ public sealed class OwnerMapTests
     }
 
     [Fact]
-    public void Who_is_down_has_no_door_cannot_be_reached_from_here_or_is_somebody_else_is_left_out()
+    public void Owners_that_are_down_unreachable_misidentified_or_without_HTTP_are_left_out()
     {
         Assert.Equal("http://n1/", Text(Owners(Member("n1"), Member("n2") with { Up = false })));
         Assert.Equal("http://n1/", Text(Owners(Member("n1"), Member("n2") with { Http = null })));
@@ -41,7 +41,7 @@ public sealed class OwnerMapTests
     }
 
     [Fact]
-    public void It_is_asked_for_again_after_a_while_and_the_old_one_serves_until_then()
+    public void The_map_is_refreshed_periodically_and_survives_a_failed_refresh()
     {
         var ring = Ring(Member("n1"), Member("n2"));
         var map = Map(() => _asked == 2 ? Task.FromException<RingStatus>(new ClusterUnreachableException("gone")) : Task.FromResult(ring));
@@ -59,7 +59,7 @@ public sealed class OwnerMapTests
     }
 
     [Fact]
-    public void Without_an_interval_nobody_is_asked()
+    public void Discovery_is_off_without_an_interval()
     {
         var map = new OwnerMap(
             null,

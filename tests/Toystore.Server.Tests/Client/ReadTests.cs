@@ -91,7 +91,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task What_a_read_asks_for_is_in_its_headers()
+    public async Task Read_options_are_sent_as_headers()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(404, "not-found");
         using var client = Client(node);
@@ -132,7 +132,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task A_stranger_that_knows_no_such_page_is_no_proof_of_absence()
+    public async Task A_404_from_another_server_does_not_mean_that_the_key_is_missing()
     {
         await using var node = await ScriptedNode.StartAsync(404, "<h1>Not Found</h1>", ("Content-Type", "text/html"));
         using var client = Client(node);

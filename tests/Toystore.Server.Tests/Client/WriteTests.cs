@@ -12,7 +12,7 @@ public sealed class WriteTests
     );
 
     [Fact]
-    public async Task What_a_write_asks_for_is_in_its_headers()
+    public async Task Write_options_are_sent_as_headers()
     {
         await using var node = await ScriptedNode.StartAsync(
             204,
@@ -119,7 +119,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task The_server_may_say_that_it_does_not_know()
+    public async Task An_unknown_outcome_from_the_server_is_passed_on()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(504, "unknown", ",\"needed\":2,\"got\":1");
         using var client = Client(node.Address);
@@ -133,7 +133,7 @@ public sealed class WriteTests
     [InlineData(500)]
     [InlineData(502)]
     [InlineData(503)]
-    public async Task What_no_toystore_node_said_is_unknown(int status)
+    public async Task A_response_from_a_proxy_gives_an_unknown_outcome(int status)
     {
         await using var node = await ScriptedNode.StartAsync(status, "<h1>proxy</h1>", ("Location", "/elsewhere"));
         using var client = Client(node.Address);
@@ -276,7 +276,7 @@ public sealed class WriteTests
     [InlineData("a\"b")]
     [InlineData("")]
     [InlineData("ä")]
-    public async Task A_context_that_is_none_is_refused_before_anything_is_sent(string token)
+    public async Task An_invalid_context_is_refused_before_anything_is_sent(string token)
     {
         using var client = Client(BrokenNode.Nobody());
         Assert.IsType<WriteOutcome.Invalid>(

@@ -11,7 +11,7 @@ public sealed class ValueRoomTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public async Task Who_finds_no_room_gets_that_of_the_next_one_who_gives_it_back()
+    public async Task A_waiter_gets_the_memory_that_is_released_next()
     {
         var room = new ValueRoom(10 * Mebibyte, _time);
         var first = await room.TakeAsync(6 * Mebibyte);
@@ -24,7 +24,7 @@ public sealed class ValueRoomTests
     }
 
     [Fact]
-    public async Task Who_finds_none_in_time_is_refused_and_leaves_no_trace()
+    public async Task A_waiter_that_times_out_is_refused_and_holds_nothing()
     {
         var room = new ValueRoom(10 * Mebibyte, _time);
         using (await room.TakeAsync(6 * Mebibyte))
@@ -38,7 +38,7 @@ public sealed class ValueRoomTests
     }
 
     [Fact]
-    public async Task Who_gives_up_waiting_lets_those_behind_have_the_room_there_is()
+    public async Task A_cancelled_waiter_unblocks_those_behind_it()
     {
         var room = new ValueRoom(10 * Mebibyte, _time);
         using var first = await room.TakeAsync(6 * Mebibyte);
@@ -49,7 +49,7 @@ public sealed class ValueRoomTests
     }
 
     [Fact]
-    public async Task One_value_always_finds_room_and_then_has_all_of_it()
+    public async Task A_single_value_always_fits_and_may_take_all_memory()
     {
         var room = new ValueRoom(Mebibyte, _time);
         Assert.True((await room.TakeAsync(16 * Mebibyte)).IsThere);

@@ -9,7 +9,7 @@ public sealed class InMemoryToystoreTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Writes_that_had_not_seen_each_other_stand_side_by_side_until_one_replaces_them()
+    public async Task Concurrent_writes_are_siblings_until_one_replaces_them()
     {
         await Put("a");
         await Put("b");

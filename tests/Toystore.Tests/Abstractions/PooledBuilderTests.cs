@@ -19,7 +19,7 @@ public sealed class PooledBuilderTests
     }
 
     [Fact]
-    public async Task What_is_ambient_stays_with_the_call_it_belongs_to() =>
+    public async Task Async_locals_stay_with_their_call() =>
         await Task.WhenAll(
             Enumerable
                 .Range(0, 50)
@@ -36,7 +36,7 @@ public sealed class PooledBuilderTests
 
     // Boxes go from one thread to the other all the time: a result of somebody else's, or one that comes twice, would show.
     [Fact]
-    public async Task Many_at_once_on_all_threads_each_get_their_own()
+    public async Task Concurrent_calls_each_get_their_own_result()
     {
         var sums = await Task.WhenAll(
             Enumerable
@@ -58,7 +58,7 @@ public sealed class PooledBuilderTests
     }
 
     [Fact]
-    public async Task Who_awaits_late_or_on_another_thread_gets_it_all_the_same()
+    public async Task A_result_can_be_awaited_late_or_on_another_thread()
     {
         var pending = ResultAsync(7, waits: 1);
         await Task.Delay(20, TestContext.Current.CancellationToken);
@@ -69,7 +69,7 @@ public sealed class PooledBuilderTests
 
     // Its box would go to somebody else while the method still runs.
     [Fact]
-    public async Task Who_asks_for_a_result_too_early_or_twice_harms_nobody()
+    public async Task Reading_a_result_too_early_or_twice_throws_and_affects_no_other_call()
     {
         var go = new TaskCompletionSource();
         var early = WaitAsync(go.Task);
@@ -82,7 +82,7 @@ public sealed class PooledBuilderTests
     }
 
     [Fact]
-    public async Task What_nobody_awaits_runs_to_its_end()
+    public async Task An_unawaited_call_runs_to_completion()
     {
         var ended = new CountdownEvent(1000);
         for (var i = 0; i < 1000; i++)

@@ -57,7 +57,7 @@ public sealed class ToystoreExtensionsTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public Task An_update_brings_together_what_was_written_at_the_same_time(bool isNode) => WithAsync(isNode, async store =>
+    public Task An_update_merges_siblings(bool isNode) => WithAsync(isNode, async store =>
         {
             // As on both sides of a partition: neither had seen the other.
             await store.PutAsync("cart", new Value("""{"items":["eggs"]}"""u8.ToArray()), cancellationToken: Cancel);
@@ -105,7 +105,7 @@ public sealed class ToystoreExtensionsTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public Task An_expiry_past_the_end_of_the_calendar_is_none(bool isNode) => WithAsync(isNode, async store =>
+    public Task An_expiry_past_the_end_of_the_calendar_never_expires(bool isNode) => WithAsync(isNode, async store =>
         {
             await store.SetAsync("k", "v", TimeSpan.MaxValue, Cancel);
             await store.SetAsync("hour", "v", TimeSpan.FromHours(1), Cancel);
@@ -118,7 +118,7 @@ public sealed class ToystoreExtensionsTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public Task What_is_no_such_object_is_said_with_its_key(bool isNode) => WithAsync(isNode, async store =>
+    public Task A_deserialization_error_names_the_key(bool isNode) => WithAsync(isNode, async store =>
         {
             await store.SetAsync("k", "no JSON", cancellationToken: Cancel);
             var problem = await Assert.ThrowsAsync<ToystoreException>(async () => await store.GetAsync<Cart>("k", Cancel));
@@ -159,7 +159,7 @@ public sealed class ToystoreExtensionsTests
     [Theory] // the first try may be stored, whatever the second one hears
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_update_of_which_nobody_knows_is_not_made_twice(bool isOverwritten)
+    public async Task An_update_with_an_unknown_outcome_is_not_applied_twice(bool isOverwritten)
     {
         var writes = new Queue<WriteOutcome>([
             new WriteOutcome.Unknown(2, 1, "d"),

@@ -40,7 +40,7 @@ public sealed class UpdateValueTests
         Check(new Update.Overwrite(offset, Encoding.UTF8.GetBytes(bytes)), before, after);
 
     [Fact]
-    public void What_a_value_expires_at_stays_unless_that_is_changed()
+    public void An_update_keeps_the_expiry_unless_it_sets_one()
     {
         var value = ValueOf("1") with { ExpiresAt = Now.AddHours(1), ContentType = "text/plain" };
         Assert.Equal(
@@ -60,7 +60,7 @@ public sealed class UpdateValueTests
     [InlineData(ExpireRule.IfLater, false, true, false)]
     [InlineData(ExpireRule.IfSooner, true, false, true)]
     [InlineData(ExpireRule.IfEverAndSooner, false, false, true)]
-    public void A_rule_says_which_values_get_another_moment(ExpireRule rule, bool never, bool earlier, bool later)
+    public void The_expiry_rule_decides_which_values_change(ExpireRule rule, bool never, bool earlier, bool later)
     {
         var expire = new Update.Expire(Now.AddHours(2)) { Rule = rule };
         DateTimeOffset?[] moments = [null, Now.AddHours(1), Now.AddHours(3)];

@@ -22,7 +22,7 @@ public sealed class FullCollectionTests
     [InlineData(AddEntry, "xgroup create k g 0; xgroup createconsumer k g a; xreadgroup group g b noack streams k >; xgroup setid k g 0")]
     [InlineData(AddEntry, "xgroup create k g 0; xreadgroup group g a count 9 streams k >; xclaim k g longer 0 1-0; xackdel k g ids 1 1-0")]
     [InlineData(AddEntry, "xgroup create k g 0; xreadgroup group g a streams k >")]
-    public void Every_command_that_drains_it_is_done(string add, string requests)
+    public void Every_command_that_drains_a_full_collection_succeeds(string add, string requests)
     {
         foreach (var bytes in (int[])[BytesMax, 2 * BytesMax])
         {
@@ -38,7 +38,7 @@ public sealed class FullCollectionTests
     [InlineData("rpush k #", "eval return(redis.call('rpush',KEYS[1],'item')) 1 k")]
     [InlineData("hset k # v", "hset k 1 a-longer-value")]
     [InlineData("hset k # v", "toy.add k 0 0 99000 field value")] // with an expiry, which runs a second command
-    public void A_command_that_makes_it_larger_is_refused_and_undone(string add, string request)
+    public void A_command_that_grows_a_full_collection_is_refused_and_undone(string add, string request)
     {
         Fill(add, BytesMax);
         Run("rpush other item");

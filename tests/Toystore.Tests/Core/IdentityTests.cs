@@ -35,7 +35,7 @@ public sealed class IdentityTests
     [InlineData("n0x1")]
     [InlineData("ng")]
     [InlineData("n10000000000000000")]
-    public void Anything_else_is_no_node(string? text)
+    public void An_invalid_node_id_is_refused(string? text)
     {
         Assert.False(NodeId.TryParse(text, out var id));
         Assert.Equal(default, id);
@@ -58,7 +58,7 @@ public sealed class IdentityTests
     [InlineData("")]
     [InlineData("production")]
     [InlineData("00000000-0000-0000-0000-000000000000")]
-    public void Neither_nothing_nor_the_empty_one_is_a_cluster(string? text)
+    public void A_missing_or_empty_cluster_id_is_refused(string? text)
     {
         Assert.False(ClusterId.TryParse(text, out var cluster));
         Assert.Equal(default, cluster);

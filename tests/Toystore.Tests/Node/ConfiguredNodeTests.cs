@@ -49,7 +49,7 @@ public sealed class ConfiguredNodeTests
     }
 
     [Fact]
-    public void Code_counts_more_than_the_configuration_in_whatever_order_they_come()
+    public void Code_overrides_the_configuration_in_whatever_order_they_come()
     {
         var options = Read(Whole, services =>
             services
@@ -111,7 +111,7 @@ public sealed class ConfiguredNodeTests
     [InlineData("""{ "PeerCertificate": "n1.pem" }""", "Toystore:PeerAuthority (--peer-ca) must name ")]
     [InlineData("""{ "DataDirectory": "/proc/nowhere" }""", "Toystore:DataDirectory is /proc/nowhere: ")]
     [InlineData("""{ "Store": "RocksDb" }""", "Toystore:DataDirectory must name the directory for this node's data; it is empty.")]
-    public void What_is_wrong_is_named_by_its_key_without_a_stack(string section, string problem)
+    public void An_invalid_setting_is_named_by_its_key_without_a_stack(string section, string problem)
     {
         var refused = Assert.ThrowsAny<OptionsValidationException>(() => Read($$"""{ "Toystore": {{section}} }"""));
         Assert.Contains(refused.Failures, found => found.StartsWith(problem, StringComparison.Ordinal));
@@ -120,7 +120,7 @@ public sealed class ConfiguredNodeTests
     }
 
     [Fact]
-    public void A_variable_is_named_as_one()
+    public void An_error_names_the_environment_variable_that_caused_it()
     {
         const string Variable = "Toystore__NodeIdd";
         Environment.SetEnvironmentVariable(Variable, "n1");
@@ -140,7 +140,7 @@ public sealed class ConfiguredNodeTests
     }
 
     [Fact]
-    public void What_code_sets_wrongly_is_named_as_code_names_it()
+    public void An_invalid_option_set_in_code_is_named_by_its_property()
     {
         var refused = Assert.ThrowsAny<OptionsValidationException>(() =>
             Read(Whole, services =>
@@ -159,7 +159,7 @@ public sealed class ConfiguredNodeTests
     }
 
     [Fact]
-    public void Whoever_calls_the_wrong_one_learns_which_reads_the_configuration()
+    public void The_error_says_which_overload_reads_the_configuration()
     {
         var refused = Assert.ThrowsAny<OptionsValidationException>(() =>
             Read(Whole, services => services.AddToystore(options => options.NodeId = "n1"))

@@ -47,7 +47,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task Below_the_reserve_a_node_can_still_remove_and_write_what_it_knows_of_itself()
+    public async Task Below_the_reserve_deletes_and_system_records_are_still_written()
     {
         await using var store = Open(reserve: 16 << 20);
         await PutAsync(store, "before", 1);
@@ -147,7 +147,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task What_makes_room_finds_room_in_the_reserve()
+    public async Task A_write_that_frees_space_may_use_the_reserve()
     {
         long free;
         await using (var store = Open(reserve: 0))

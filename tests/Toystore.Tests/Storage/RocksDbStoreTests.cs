@@ -49,7 +49,7 @@ public sealed class RocksDbStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_deleted_is_merged_away_once_a_scan_has_to_pass_it()
+    public async Task Deleted_records_are_compacted_once_a_scan_has_to_pass_them()
     {
         const int Records = 20_000;
         await using var store = Open();
@@ -129,7 +129,7 @@ public sealed class RocksDbStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Beyond_the_bound_on_what_waits_writes_are_refused_at_once_and_not_written()
+    public async Task Writes_beyond_the_queue_limit_are_refused_at_once_and_not_written()
     {
         await using var store = RocksDbStore.Open(
             new RocksDbStoreOptions { Directory = _temporary["store"], QueueBytesMax = 1 << 10 },

@@ -26,7 +26,7 @@ public abstract partial class StoreConformance
     }
 
     [Fact]
-    public async Task What_is_shown_where_it_lies_is_what_a_scan_gives_page_by_page()
+    public async Task Visiting_records_in_place_matches_a_paged_scan()
     {
         var store = Open();
         await FillAsync(store, 300);

@@ -103,7 +103,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     [InlineData(100)]
     [InlineData(101)]
     [InlineData(10_000)]
-    public async Task What_a_store_lets_somebody_peek_at_is_what_it_holds_if_there_is_room(int length)
+    public async Task A_successful_peek_returns_the_stored_bytes(int length)
     {
         var store = Open();
         var bytes = Enumerable.Range(0, length).Select(i => (byte)i).ToArray();

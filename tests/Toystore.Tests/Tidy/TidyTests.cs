@@ -61,7 +61,7 @@ public sealed partial class TidyTests
     public void A_suppressed_warning_says_why() => NoLine(Code, BarePragma(), "a #pragma needs its reason on the same line");
 
     [Fact]
-    public void Comments_fit_beside_each_other_on_a_screen() =>
+    public void Comments_end_at_140_columns() =>
         Nothing(
             from path in Sources.Files(Code, ".cs")
             from line in Sources.Lines(path).Index()
@@ -87,7 +87,7 @@ public sealed partial class TidyTests
         );
 
     [Fact]
-    public void What_is_logged_stands_in_the_features_Log_file() =>
+    public void Log_messages_are_declared_in_the_Log_file_of_their_feature() =>
         Nothing(
             Sources
                 .Files(["src"], ".cs")

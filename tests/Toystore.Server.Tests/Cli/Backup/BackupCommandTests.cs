@@ -134,7 +134,7 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("backup prune PLACE --keep 7", ExitCode.Usage, "--keep is not a valid rule")]
     [InlineData("restore PLACE --replace --beside", ExitCode.Usage, "Choose one of")]
     [InlineData("restore PLACE --exact --to x", ExitCode.Usage, "--exact cannot be combined")]
-    public Task A_wrong_order_says_what_to_do(string words, int code, string says) => RunAsync(words, code, says);
+    public Task An_invalid_command_says_what_to_do(string words, int code, string says) => RunAsync(words, code, says);
 
     private async Task<GuardedServer> StartAsync(Action<Toystore.Node.ToystoreOptions>? more = null)
     {

@@ -35,7 +35,7 @@ public sealed class PlacesTests : IDisposable
     [Theory]
     [InlineData("other", "id", "NoSuchBucket")]
     [InlineData("bucket", "stranger", "AccessDenied")]
-    public async Task A_bucket_that_refuses_is_not_an_empty_one(string bucket, string id, string problem)
+    public async Task An_access_error_is_not_mistaken_for_an_empty_bucket(string bucket, string id, string problem)
     {
         await using var server = await SmallS3.StartAsync();
         var place = PlaceAt(server, bucket, id);
@@ -118,7 +118,7 @@ public sealed class PlacesTests : IDisposable
     [InlineData("s3://bucket?credentials=mine")]
     [InlineData("gs://bucket")]
     [InlineData("file://relative")]
-    public void Anything_else_is_no_place(string address) => Assert.Null(Places.Of(address));
+    public void An_invalid_place_is_refused(string address) => Assert.Null(Places.Of(address));
 
     private static S3Place PlaceAt(SmallS3 server, string path = "bucket", string id = "id", TimeProvider? time = null) =>
         new(S3Address.Parse($"s3://{path}?endpoint={server.Endpoint}")!, time ?? new ManualTime(), new BasicAWSCredentials(id, "secret"));

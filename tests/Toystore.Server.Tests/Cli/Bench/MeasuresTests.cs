@@ -21,7 +21,7 @@ public sealed class MeasuresTests
     }
 
     [Fact]
-    public void What_was_never_begun_shows_in_the_latencies_but_not_in_the_throughput()
+    public void Unsent_requests_show_in_the_latencies_but_not_in_the_throughput()
     {
         var measures = new Measures();
         measures.NotBegun(read: true, TimeSpan.FromSeconds(2));

@@ -9,7 +9,7 @@ public sealed class OpenLoopTests
     [InlineData(3, 1, 3)]
     [InlineData(0.5, 3, 2)]
     [InlineData(0.5, 1, 1)]
-    public void So_many_requests_fall_due(double rate, int seconds, long count) =>
+    public void The_request_count_follows_from_rate_and_duration(double rate, int seconds, long count) =>
         Assert.Equal(count, new OpenLoop(rate, TimeSpan.FromSeconds(seconds)).Count);
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class OpenLoopTests
     }
 
     [Fact]
-    public void Waiting_behind_a_slow_answer_counts()
+    public void Latency_includes_the_wait_behind_a_slow_answer()
     {
         // Due every 10 ms; the first takes 35 ms and the next three 1 ms each, one after the other on one connection.
         var loop = new OpenLoop(100, TimeSpan.FromSeconds(1));

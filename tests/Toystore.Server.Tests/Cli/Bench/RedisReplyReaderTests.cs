@@ -41,6 +41,6 @@ public sealed class RedisReplyReaderTests
     [InlineData("$-2\r\n")]
     [InlineData("$x\r\n")]
     [InlineData("+OK\r\n+OK\r\n")]
-    public void What_is_no_answer_to_get_or_set_is_refused(string text) =>
+    public void An_unexpected_reply_is_refused(string text) =>
         Assert.Throws<InvalidDataException>(() => new RedisReplyReader().TryRead(Encoding.ASCII.GetBytes(text), out _));
 }

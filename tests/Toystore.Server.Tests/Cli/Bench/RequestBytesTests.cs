@@ -30,7 +30,7 @@ public sealed class RequestBytesTests
         );
 
     [Fact]
-    public void In_the_redis_protocol_it_is_get_and_set()
+    public void Redis_requests_are_GET_and_SET()
     {
         var redis = Options with { Redis = true, Prefix = "é:" };
         Assert.Equal(

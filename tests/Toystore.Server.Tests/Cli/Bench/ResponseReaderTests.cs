@@ -43,7 +43,7 @@ public sealed class ResponseReaderTests
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n12")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")]
     [InlineData("\r\n\r\n")]
-    public void What_cannot_be_followed_is_refused(string text) =>
+    public void A_malformed_response_is_refused(string text) =>
         Assert.Throws<InvalidDataException>(() => new ResponseReader().TryRead(Encoding.ASCII.GetBytes(text), out _));
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task A_plan_is_shown_and_nothing_else_is_asked_for()
+    public async Task A_plan_is_shown_without_making_the_change()
     {
         await using var node = await ScriptedNode.StartAsync(200, Report("Nothing has been changed yet.", plan: Plan));
         var terminal = new TestTerminal();
@@ -62,7 +62,7 @@ public sealed class ClusterCommandTests
     [InlineData("remove n2")]
     [InlineData("replace n2 n3 --lost")]
     [InlineData("change weight=n3:2 remove=n2")]
-    public async Task What_cannot_be_taken_back_wants_to_be_said_twice(string line)
+    public async Task An_irreversible_change_needs_confirmation(string line)
     {
         await using var node = await ScriptedNode.StartAsync(200, Report("n2 is removed.", plan: Plan));
         var terminal = new TestTerminal();
@@ -100,7 +100,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Taking_back_asks_what_that_means_and_orders_it()
+    public async Task Cancel_fetches_the_inverse_change_and_applies_it()
     {
         await using var node = await ScriptedNode.StartAsync(200, Report("n4 leaves."));
         Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("cluster", "cancel", "--node", node.HostAndPort));
@@ -146,7 +146,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task What_moves_is_a_table()
+    public async Task Moves_are_shown_as_a_table()
     {
         await using var node = await ScriptedNode.StartAsync(200, Moves("1.8", 5, false));
         var terminal = new TestTerminal();
@@ -162,7 +162,7 @@ public sealed class ClusterCommandTests
     [InlineData("leave=n2:5")]
     [InlineData("weight=n2:x")]
     [InlineData("join=n4,pear=h:1")]
-    public void A_word_that_is_no_change_is_a_usage_error(string word) => Assert.Throws<UsageException>(() => ChangeArgument.Read(word));
+    public void An_unknown_change_is_a_usage_error(string word) => Assert.Throws<UsageException>(() => ChangeArgument.Read(word));
 
     private static string Given(JsonElement change) =>
         "{"

@@ -8,7 +8,7 @@ public sealed class DrainCommandTests
     private const string NoHints = """{"kept":[],"unknown":[]}""";
 
     [Fact]
-    public async Task It_waits_until_nobody_asks_any_more()
+    public async Task Drain_waits_until_requests_stop()
     {
         var (asked, lastChange) = (new List<string>(), 0L);
         await using var node = await NodeAsync(
@@ -29,7 +29,7 @@ public sealed class DrainCommandTests
     }
 
     [Fact]
-    public async Task It_first_waits_for_a_node_that_has_just_restarted()
+    public async Task Drain_first_waits_for_a_node_that_has_just_restarted()
     {
         var (unconfirmed, whenDrained) = (3, -1);
         await using var node = await NodeAsync(
@@ -45,7 +45,7 @@ public sealed class DrainCommandTests
     }
 
     [Fact]
-    public async Task It_gives_up_when_its_time_is_over_and_says_what_follows()
+    public async Task Drain_times_out_and_reports_that_clients_remain()
     {
         await using var node = await NodeAsync((_, _) => Report(underway: 1));
         var terminal = new TestTerminal();
@@ -54,7 +54,7 @@ public sealed class DrainCommandTests
     }
 
     [Fact]
-    public async Task It_can_be_taken_back()
+    public async Task Drain_can_be_undone()
     {
         var asked = new List<string>();
         await using var node = await NodeAsync(
@@ -121,7 +121,7 @@ public sealed class DrainCommandTests
     [Theory]
     [InlineData("n7", "n7 is not a member: the cluster has n1, n2, n3.")]
     [InlineData("n3", "n3 has no HTTP address")]
-    public async Task A_node_that_cannot_be_told_is_a_usage_error(string id, string why)
+    public async Task Draining_a_node_without_a_known_address_is_a_usage_error(string id, string why)
     {
         await using var node = await NodeAsync((_, _) => Report());
         var terminal = new TestTerminal();

@@ -8,7 +8,7 @@ public sealed class HintsCommandTests
     private const string None = """{"kept":[],"unknown":[]}""";
 
     [Fact]
-    public async Task It_shows_who_keeps_what_for_whom_and_who_did_not_say()
+    public async Task Hints_are_listed_by_holder_and_target_and_silent_members_are_named()
     {
         await using var node = await ScriptedNode.StartAsync(200, Kept(7200));
         var terminal = new TestTerminal();
@@ -19,7 +19,7 @@ public sealed class HintsCommandTests
     }
 
     [Fact]
-    public async Task With_nothing_kept_it_says_so_and_waiting_is_over_at_once()
+    public async Task Without_hints_the_list_says_so_and_wait_returns_at_once()
     {
         await using var node = await ScriptedNode.StartAsync(200, None);
         var terminal = new TestTerminal();
@@ -30,7 +30,7 @@ public sealed class HintsCommandTests
     }
 
     [Fact]
-    public async Task Waiting_ends_when_what_there_was_is_gone_whatever_came_after_it()
+    public async Task Wait_ignores_hints_that_are_newer_than_the_command()
     {
         var asked = 0;
         await using var node = await ScriptedNode.StartAsync(context =>

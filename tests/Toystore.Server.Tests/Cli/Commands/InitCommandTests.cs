@@ -162,7 +162,7 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_are_there_are_replaced_only_when_that_is_asked_for()
+    public async Task Existing_files_are_overwritten_only_on_request()
     {
         File.WriteAllText(In("compose.yaml"), "mine");
         Assert.Contains("compose.yaml already exists in", await InitAsync(2, "--for", "compose"), StringComparison.Ordinal);
@@ -196,7 +196,7 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task At_a_terminal_it_asks_and_asks_again()
+    public async Task Init_prompts_again_after_an_invalid_answer()
     {
         using var terminal = NewTerminal();
         terminal.IsLive = true;

@@ -46,7 +46,7 @@ public sealed class KeyCommandTests
     [InlineData("Did you mean 'get'?", "gte", "k")]
     [InlineData("Did you mean '--json'?", "get", "k", "--jsn")]
     [InlineData("Did you mean 'upgrade'?", "cluster", "upgrad")]
-    public async Task Who_mistypes_a_word_is_told_the_right_one(string sentence, params string[] words)
+    public async Task A_typo_gets_a_suggestion(string sentence, params string[] words)
     {
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Usage, await terminal.RunAsync(words));
@@ -156,7 +156,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Put_takes_the_value_from_where_it_is()
+    public async Task Put_reads_its_value_from_an_argument_a_pipe_or_a_file()
     {
         await using var node = await ScriptedNode.StartAsync(204, "", Context, ("Toystore-Copies", "2"), ("Toystore-Durability", "os"));
         var file = Path.GetTempFileName();

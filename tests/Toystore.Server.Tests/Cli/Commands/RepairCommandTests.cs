@@ -6,7 +6,7 @@ namespace Toystore.Tests.Cli.Commands;
 public sealed class RepairCommandTests
 {
     [Fact]
-    public async Task The_status_shows_what_was_compared_with_whom_and_who_did_not_say()
+    public async Task The_status_shows_the_comparisons_and_names_silent_members()
     {
         await using var node = await ScriptedNode.StartAsync(200, Report(Peer("n2", began: 12, sent: 1500), unknown: "\"n4\""));
         var terminal = new TestTerminal();
@@ -70,7 +70,7 @@ public sealed class RepairCommandTests
     }
 
     [Fact]
-    public async Task Nobody_waits_for_who_is_away()
+    public async Task Repair_skips_an_unreachable_member_and_reports_it()
     {
         await using var node = await ScriptedNode.StartAsync(
             200,
@@ -102,7 +102,7 @@ public sealed class RepairCommandTests
     [InlineData("--slot", "16384")]
     [InlineData("--slot", "-1")]
     [InlineData("--slot", "7", "--key", "k")]
-    public async Task What_makes_no_sense_is_a_usage_error(params string[] args) =>
+    public async Task Invalid_arguments_are_a_usage_error(params string[] args) =>
         Assert.Equal(ExitCode.Usage, await new TestTerminal().RunAsync(["repair", "now", .. args, "--node", "127.0.0.1:1"]));
 
     private static string Report(string peers, string unknown = "") =>

@@ -12,7 +12,7 @@ public sealed class TopologyCommandTests
     private const string Forced = """{"done":true,"summary":"2.8 is in force on n1.","epoch":"2.8","told":["n1"],"notTold":["n2"]}""";
 
     [Fact]
-    public async Task It_shows_who_decides_and_who_has_what()
+    public async Task Show_lists_the_acceptors_and_the_topology_of_each_member()
     {
         await using var node = await ScriptedNode.StartAsync(200, Report);
         var terminal = new TestTerminal();
@@ -44,7 +44,7 @@ public sealed class TopologyCommandTests
     }
 
     [Fact]
-    public async Task For_programs_it_is_shown_as_JSON()
+    public async Task The_topology_can_be_printed_as_JSON()
     {
         await using var node = await ScriptedNode.StartAsync(200, Report);
         var terminal = new TestTerminal();

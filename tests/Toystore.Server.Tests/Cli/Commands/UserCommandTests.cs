@@ -57,10 +57,10 @@ public sealed class UserCommandTests : IDisposable
     [Theory]
     [InlineData("set ada >mypassword")]
     [InlineData("set ada <mypassword")]
-    public async Task A_password_is_no_argument(string words) => Assert.Equal(ExitCode.Usage, await RunAsync(BrokenNode.Nobody(), words));
+    public async Task A_password_cannot_be_passed_as_an_argument(string words) => Assert.Equal(ExitCode.Usage, await RunAsync(BrokenNode.Nobody(), words));
 
     [Fact]
-    public async Task A_rule_may_begin_with_a_dash_and_one_that_takes_nothing_away_does_not_pass_for_a_change()
+    public async Task A_rule_may_begin_with_a_dash_and_one_without_effect_is_reported()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("op", "+%operator +%reader");

@@ -15,7 +15,7 @@ public sealed class DevClusterTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void What_dev_writes_serve_reads()
+    public void Serve_reads_the_cluster_file_that_dev_writes()
     {
         var cluster = DevCluster.New(Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"), 16, 3, 3, null, 2, "os");
         var (settings, problems) = new ServeSettingsReader([
@@ -59,7 +59,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_stale_pid_of_a_stranger_is_no_node()
+    public void A_stale_pid_of_another_process_is_not_taken_for_a_node()
     {
         var layout = new DevLayout(_directory);
         DevLayout.WritePid(layout.PidFile("n1"), Environment.ProcessId);
@@ -73,7 +73,7 @@ public sealed class DevClusterTests : IDisposable
     [InlineData("0")]
     [InlineData("1 2")]
     [InlineData("99999999999")]
-    public void A_pid_file_with_nonsense_is_none(string text)
+    public void A_malformed_pid_file_is_ignored(string text)
     {
         var file = Path.Combine(_directory, "pid");
         File.WriteAllText(file, text);
@@ -81,7 +81,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void Clearing_leaves_strangers_alone()
+    public void Clearing_keeps_unrelated_files()
     {
         var layout = new DevLayout(_directory);
         DevLayout.WritePid(layout.PidFile("n1"), 1);
@@ -105,7 +105,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void This_process_runs_and_is_itself()
+    public void A_process_mark_is_stable_and_exists_only_for_a_running_process()
     {
         var mark = ProcessMark.Find(Environment.ProcessId);
         Assert.NotNull(mark);

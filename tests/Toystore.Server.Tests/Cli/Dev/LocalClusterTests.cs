@@ -39,7 +39,7 @@ public sealed class LocalClusterTests : IDisposable
     [InlineData("n9 is not a node of", "slow", "n9", "200ms")]
     [InlineData("n9 is not a node of", "pause", "n9")]
     [InlineData("n9 is not a node of", "wipe", "n9")]
-    public async Task What_cannot_be_is_refused(string sentence, params string[] words)
+    public async Task Invalid_dev_commands_are_usage_errors(string sentence, params string[] words)
     {
         File.WriteAllText(ClusterFile, Cluster().ToJson());
         Assert.Equal(ExitCode.Usage, await _terminal.RunAsync(["dev", .. words, "--data", _directory]));

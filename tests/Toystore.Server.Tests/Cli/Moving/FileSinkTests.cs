@@ -25,7 +25,7 @@ public sealed class FileSinkTests : IDisposable
     [InlineData("keys.rdb", 2100)]
     [InlineData("keys.jsonl", 3)]
     [InlineData("keys.jsonl", 2100)]
-    public async Task What_is_written_is_read(string name, int size)
+    public async Task An_exported_file_reads_back_the_same(string name, int size)
     {
         Assert.Equal(Show(All(size)), await ReadAsync(await WriteAsync(name, All(size)), name));
         Assert.Equal(7, _report.Tally.Files);

@@ -45,7 +45,7 @@ public sealed class MovingCommandTests
     [InlineData("backup-12:30")]
     [InlineData("localhost")]
     [InlineData("./cache:6379")]
-    public void An_export_takes_a_name_that_may_be_a_directory_for_one(string name) =>
+    public void An_export_treats_an_ambiguous_name_as_a_directory(string name) =>
         Assert.Null(RedisAddress.WithScheme(name, onlyIfSure: true));
 
     [Fact]

@@ -99,7 +99,7 @@ public sealed class RdbReaderTests
     }
 
     [Fact]
-    public async Task What_Toystore_lacks_is_named_once_and_the_next_key_is_read()
+    public async Task An_unsupported_type_is_named_once_and_the_next_key_is_read()
     {
         foreach (var (record, name, reason) in Lacking)
         {

@@ -36,7 +36,7 @@ public sealed class OwnIdTests : IDisposable
     }
 
     [Fact]
-    public void A_command_that_goes_on_naming_who_it_was_starts_who_it_is_now()
+    public void A_rejoined_node_keeps_its_new_id_although_its_flags_name_the_old_one()
     {
         PutStore();
         Assert.Equal("n7", Find("n2", Report("n7") with { Gone = ["n2"] }));
@@ -46,7 +46,7 @@ public sealed class OwnIdTests : IDisposable
     }
 
     [Fact]
-    public void The_directory_of_a_node_that_has_gone_takes_another_one_that_is_named()
+    public void The_directory_of_a_former_member_can_be_reused_under_a_given_id()
     {
         PutStore();
         new OwnId(_directory.Root).Note(new NodeId(3));
@@ -56,7 +56,7 @@ public sealed class OwnIdTests : IDisposable
     }
 
     [Fact]
-    public void The_directory_of_a_member_is_no_other_node_s()
+    public void The_directory_of_a_member_is_refused_for_another_id()
     {
         PutStore();
         new OwnId(_directory.Root).Note(new NodeId(3));
@@ -71,7 +71,7 @@ public sealed class OwnIdTests : IDisposable
     }
 
     [Fact]
-    public void A_store_of_nobody_knows_whom_is_not_taken_for_a_new_one()
+    public void A_store_without_a_known_id_is_not_taken_for_a_new_one()
     {
         PutStore();
         Assert.Throws<UsageException>(() => Find(null, Report("n7")));

@@ -103,7 +103,7 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
-    public void A_collector_may_also_stand_where_any_program_looks_for_it()
+    public void The_collector_is_also_read_from_the_standard_OpenTelemetry_variable()
     {
         Assert.Null(Read(File, [], ("id", "n1"), ("data", "/d")).Otlp);
         Assert.Equal(
@@ -355,7 +355,7 @@ public sealed class ServeSettingsTests
     [InlineData("""{"members":[{}]}""", "members[0] in cluster.json has no id")]
     [InlineData("""{"n":true}""", "n in cluster.json must be a string or a number")]
     [InlineData("""{"policies":[{"prefix":"a"}]}""", "exactly a prefix and a policy")]
-    public void A_file_that_is_none_is_refused(string json, string expected) =>
+    public void An_invalid_cluster_file_is_refused(string json, string expected) =>
         Assert.Contains(
             expected,
             Assert.Throws<Toystore.Cli.UsageException>(() => ClusterFile.Parse(json, "cluster.json")).Message,

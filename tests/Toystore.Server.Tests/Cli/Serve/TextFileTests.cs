@@ -83,7 +83,7 @@ public sealed class TextFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_stopped_while_it_starts_has_ended_well()
+    public async Task A_node_that_is_stopped_during_startup_exits_cleanly()
     {
         using var stopping = new CancellationTokenSource();
         using var terminal = new TestTerminal

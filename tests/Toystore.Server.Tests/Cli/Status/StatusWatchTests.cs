@@ -10,7 +10,7 @@ public sealed class StatusWatchTests
     private const string Quiet = "All is well.";
 
     [Fact]
-    public async Task Elsewhere_than_on_a_terminal_it_prints_a_table_for_each_change_and_ends_well()
+    public async Task Piped_output_has_a_table_for_each_change_and_exits_cleanly()
     {
         using var watched = new Watched();
         await using var node = await watched.NodeAsync(
@@ -56,7 +56,7 @@ public sealed class StatusWatchTests
     }
 
     [Fact]
-    public async Task When_the_node_it_asks_goes_away_it_says_so_and_asks_one_that_was_told_of()
+    public async Task The_watch_reports_a_lost_node_and_fails_over_to_a_discovered_one()
     {
         using var watched = new Watched();
         await using var other = await watched.NodeAsync(
@@ -102,7 +102,7 @@ public sealed class StatusWatchTests
         Assert.Equal(ExitCode.Usage, await new TestTerminal().RunAsync("status", "--interval", "1s"));
 
     [Fact]
-    public async Task A_table_shows_who_says_so_what_others_hold_and_what_the_way_has_cost()
+    public async Task The_table_shows_accusers_differing_views_and_link_statistics()
     {
         await using var node = await ScriptedNode.StartAsync(200, Suspect(Samples.StatusJson));
         var terminal = new TestTerminal();
@@ -127,7 +127,7 @@ public sealed class StatusWatchTests
     [InlineData("\"alive\":2", "\"alive\":3", true)]
     [InlineData("\"state\":\"suspect\",\"latency", "\"state\":\"refusing\",\"latency", true)]
     [InlineData("\"reachable\":true", "\"reachable\":false", true)]
-    public void What_counts_as_a_change_is_what_people_want_to_know_at_once(string before, string after, bool isChange)
+    public void Only_significant_differences_count_as_a_change(string before, string after, bool isChange)
     {
         var json = Suspect(Samples.StatusJson);
         Assert.Contains(before, json, StringComparison.Ordinal);

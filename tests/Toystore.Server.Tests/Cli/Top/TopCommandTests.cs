@@ -39,7 +39,7 @@ public sealed class TopCommandTests
     }
 
     [Fact]
-    public async Task A_node_that_says_nothing_but_its_status_is_enough_and_none_is_unavailable()
+    public async Task Top_needs_only_the_status_and_fails_without_a_node()
     {
         await using var node = await NodeAsync(tells: false);
         var terminal = new TestTerminal();
@@ -108,11 +108,11 @@ public sealed class TopCommandTests
     [InlineData("0 1 8 4 2", 8, 2, "▄▂")]
     [InlineData("5", 8, 3, "  ▅")]
     [InlineData("0 0", 0, 2, "▁▁")]
-    public void Bars_are_as_high_as_their_figures_are_beside_the_highest(string figures, double most, int width, string bars) =>
+    public void Bars_are_scaled_to_the_highest_value(string figures, double most, int width, string bars) =>
         Assert.Equal(bars, Sparkline.Of([.. figures.Split(' ').Select(double.Parse)], most, width));
 
     [Fact]
-    public async Task Events_of_all_nodes_are_told_by_time_those_that_are_asked_for()
+    public async Task Events_of_all_nodes_are_filtered_and_sorted_by_time()
     {
         var history = new HistoryReport(
             [

@@ -15,7 +15,7 @@ public sealed class TransferTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task What_is_imported_is_exported_as_it_was()
+    public async Task Imported_files_are_exported_unchanged()
     {
         await using var node = await StoreAsync();
         var from = Path.Combine(_directory, "from");
@@ -46,7 +46,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public async Task It_works_where_somebody_watches()
+    public async Task Import_works_on_a_live_terminal()
     {
         await using var node = await StoreAsync();
         await WriteAsync(Path.Combine(_directory, "file"), [1]);
@@ -120,7 +120,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_refused_is_named_file_by_file()
+    public async Task Each_refused_file_is_named()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(413, "too-large");
         await WriteAsync(Path.Combine(_directory, "f1"), [1]);
@@ -216,7 +216,7 @@ public sealed class TransferTests : IDisposable
     [Theory]
     [InlineData("import")]
     [InlineData("export")]
-    public async Task What_fails_fails_the_command_with_json_as_well(string verb)
+    public async Task A_failure_fails_the_command_with_JSON_output_too(string verb)
     {
         _values["f"] = [1];
         _values["f/g"] = [2];

@@ -55,7 +55,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(Require, Accept, true)]
     [InlineData(Require, Prefer, true)]
     [InlineData(Require, Require, true)]
-    public async Task The_first_request_is_answered_and_is_hidden_where_both_can(PeerTlsMode? asker, PeerTlsMode? answerer, bool isHidden)
+    public async Task The_first_request_is_answered_and_is_encrypted_if_both_modes_allow_it(PeerTlsMode? asker, PeerTlsMode? answerer, bool isHidden)
     {
         await using var nodes = await StartAsync(Tls("ours/n1", asker), Tls("ours/n2", answerer));
         using var tap = new Tap(nodes.Listening);
@@ -69,7 +69,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(null, Require, "n2 refuses: This node requires TLS, and n1 connected without")]
     [InlineData(Accept, Require, "n2 refuses: This node requires TLS, and n1 connected without")]
     [InlineData(Require, null, "did not complete the TLS handshake")]
-    public async Task A_node_that_requires_TLS_talks_with_nobody_without(PeerTlsMode? asker, PeerTlsMode? answerer, string problem)
+    public async Task A_node_that_requires_TLS_refuses_plain_connections(PeerTlsMode? asker, PeerTlsMode? answerer, string problem)
     {
         await using var nodes = await StartAsync(Tls("ours/n1", asker), Tls("ours/n2", answerer));
         await RefusedAsync(nodes, problem);
@@ -126,7 +126,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_for_servers_alone_is_refused_as_that()
+    public async Task A_server_only_certificate_is_refused_with_that_reason()
     {
         Issue("server", new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false));
         await using var nodes = await StartAsync(Tls("ours/server"), Tls("ours/n2")! with { ChecksNames = false });
@@ -134,7 +134,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_has_run_out_is_refused_as_that()
+    public async Task An_expired_certificate_is_refused_with_that_reason()
     {
         var answerer = Tls("ours/n2");
         Folder("ours", _time.GetUtcNow().AddYears(-1).AddSeconds(-1)).Renew();
@@ -155,7 +155,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_shows_no_certificate_gets_a_farewell_and_no_hello()
+    public async Task A_peer_without_a_certificate_gets_a_farewell_and_no_hello()
     {
         await using var nodes = await StartAsync(null, Tls("ours/n2", Accept));
         await using var stream = new SslStream(await nodes.ConnectAsync());
@@ -191,7 +191,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Prefer_says_why_it_talks_in_the_clear_and_takes_TLS_once_that_is_mended()
+    public async Task Prefer_logs_why_it_falls_back_and_returns_to_TLS_once_that_is_fixed()
     {
         await using var nodes = await StartAsync(Tls("theirs/n1", Prefer), Tls("ours/n2", Prefer));
         await AnsweredAsync(nodes);

@@ -84,7 +84,7 @@ public sealed class HttpRightsTests
     [InlineData("GET /v1/channels/c")]
     [InlineData("PUT /v1/keys/log", "*")]
     [InlineData("DELETE /v1/keys/log", "\"tag\"")]
-    public async Task A_key_that_no_pattern_allows_is_refused_wherever_it_stands(string request, string? ifMatch = null)
+    public async Task A_key_outside_the_users_patterns_is_refused_on_every_route(string request, string? ifMatch = null)
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all %R~price %W~log");
@@ -97,7 +97,7 @@ public sealed class HttpRightsTests
     [InlineData("~*7 %W~a*")]
     [InlineData("~c/[1-3]? (%R~a/11)")]
     [InlineData("%W~*")]
-    public async Task A_listing_is_what_it_would_be_without_the_hidden_keys(string patterns)
+    public async Task A_listing_reveals_nothing_about_hidden_keys(string patterns)
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", $"+scan {patterns}");
@@ -221,7 +221,7 @@ public sealed class HttpRightsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_write_is_judged_when_its_body_has_arrived(bool isOfAdmin)
+    public async Task Rights_are_checked_after_the_body_of_a_write_has_arrived(bool isOfAdmin)
     {
         await using var server = await GuardedServer.StartAsync(hasToken: isOfAdmin);
         await (isOfAdmin ? server.SetAsync("u", "+%admin") : Task.CompletedTask);
@@ -240,7 +240,7 @@ public sealed class HttpRightsTests
     }
 
     [Fact]
-    public async Task A_pop_that_waits_and_a_subscription_end_with_their_user()
+    public async Task A_blocking_pop_and_a_subscription_end_when_their_user_loses_access()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~* &*");
@@ -266,7 +266,7 @@ public sealed class HttpRightsTests
     }
 
     [Fact]
-    public void No_part_of_the_console_gets_the_store_or_the_cluster_but_through_its_visitor()
+    public void The_console_reaches_the_store_and_the_cluster_only_through_its_visitor()
     {
         var injected = typeof(Visitor)
             .Assembly.GetTypes()
@@ -283,7 +283,7 @@ public sealed class HttpRightsTests
     [Theory]
     [InlineData(false, 401)]
     [InlineData(true, 200)]
-    public async Task A_door_that_an_application_hosts_asks_from_the_first_user_on_unless_the_application_asks_itself(
+    public async Task A_hosted_endpoint_requires_a_login_once_there_is_a_user_unless_it_trusts_clients(
         bool trusts,
         int status
     )

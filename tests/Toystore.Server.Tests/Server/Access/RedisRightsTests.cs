@@ -82,7 +82,7 @@ public sealed class RedisRightsTests
     [InlineData("CLUSTER GETKEYSINSLOT 12182 10", "[]")]
     [InlineData("CLUSTER COUNTKEYSINSLOT 12182", ":0")]
     [InlineData("ACL WHOAMI", "u")]
-    public async Task A_user_gets_at_its_keys_and_channels_only(string request, string reply)
+    public async Task A_user_can_access_only_its_own_keys_and_channels(string request, string reply)
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all -del ~mine* %R~price* %W~log* &news");
@@ -125,7 +125,7 @@ public sealed class RedisRightsTests
     [InlineData("SUBSCRIBE news", "-subscribe", true)]
     [InlineData("SUBSCRIBE news", "&more", false)]
     [InlineData("BLPOP a 0", "resetkeys", true)]
-    public async Task A_connection_is_closed_when_its_user_may_not_go_on(string request, string? rule, bool isClosed)
+    public async Task A_connection_is_closed_when_its_user_loses_the_access_that_it_depends_on(string request, string? rule, bool isClosed)
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~a &news");
@@ -149,7 +149,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task A_request_that_a_pause_holds_back_is_judged_by_the_rights_at_its_end()
+    public async Task A_paused_request_is_checked_against_the_rights_after_the_pause()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~a");
@@ -166,7 +166,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task A_request_that_waits_until_its_client_reads_is_judged_by_the_rights_of_that_moment()
+    public async Task A_request_that_waits_for_its_client_to_read_is_checked_against_the_latest_rights()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~a");
@@ -186,7 +186,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task A_connection_that_came_with_the_token_is_logged_with_the_first_user_and_each_hour_while_it_has_the_token()
+    public async Task A_token_connection_is_audited_when_the_first_user_is_added_and_then_hourly()
     {
         await using var server = await GuardedServer.StartAsync();
         var time = new ManualTime();
@@ -205,7 +205,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task The_refusals_inside_a_script_are_logged_with_their_command_and_key_and_no_reply_passes_for_one()
+    public async Task Refusals_inside_a_script_are_audited_and_cannot_be_forged_by_its_reply()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all -del ~a*");
@@ -223,7 +223,7 @@ public sealed class RedisRightsTests
     // The first script misses a key, so the round tries the later ones out before it runs the first again.
     [Fact]
     [Integration]
-    public async Task Scripts_that_are_tried_out_together_keep_their_own_rights_and_refusals()
+    public async Task Scripts_in_one_round_keep_their_own_rights_and_refusals()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~{t}mine*");
@@ -241,7 +241,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task With_the_first_user_a_node_without_a_token_asks_those_who_are_connected_already()
+    public async Task Adding_the_first_user_makes_open_anonymous_connections_log_in()
     {
         await using var server = await GuardedServer.StartAsync(hasToken: false);
         await using var client = server.Resp.Connect();
@@ -261,7 +261,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task The_token_may_do_everything_whatever_becomes_of_the_user_default()
+    public async Task The_token_keeps_all_rights_when_the_default_user_is_disabled()
     {
         await using var server = await GuardedServer.StartAsync();
         await using var client = await server.ConnectAsync();
@@ -272,7 +272,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task A_password_is_taken_from_this_machine_only_and_is_found_in_no_log()
+    public async Task Without_TLS_a_password_can_be_set_only_locally_and_it_is_never_logged()
     {
         await using var server = await GuardedServer.StartAsync();
         await using var far = await server.ConnectAsync(from: "10.0.0.7");
@@ -305,7 +305,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task The_audit_log_has_changes_refusals_and_the_use_of_named_keys_through_every_door()
+    public async Task The_audit_log_has_changes_refusals_and_the_use_of_named_keys_over_every_protocol()
     {
         await using var server = await GuardedServer.StartAsync(static node => node.Audit.Data = "read=cards/,write=orders/");
         await server.SetAsync("u", "+%writer ~cards/* ~orders/*");
@@ -341,7 +341,7 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
-    public async Task A_strict_audit_log_that_cannot_be_written_lets_users_be_removed_and_nothing_else_be_changed()
+    public async Task An_unwritable_strict_audit_log_blocks_all_changes_except_removing_users()
     {
         await using var server = await GuardedServer.StartAsync(static node => node.Audit.Strict = true);
         await server.SetAsync("u", "+@all");

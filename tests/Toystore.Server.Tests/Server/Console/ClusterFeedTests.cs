@@ -40,7 +40,7 @@ public sealed class ClusterFeedTests
     }
 
     [Fact]
-    public async Task Nobody_is_asked_once_nobody_looks()
+    public async Task Polling_stops_when_no_page_is_open()
     {
         using var feed = new ClusterFeed(_cluster, _time, _cluster, _cluster);
         var watching = feed.Watch(static () => Task.CompletedTask);

@@ -26,7 +26,7 @@ public sealed class HealthSummaryTests
     [Theory]
     [InlineData(1, nameof(Weight.Warning))] // two copies left, and two are enough
     [InlineData(2, nameof(Weight.Bad))]
-    public void Nodes_that_are_away_matter_as_much_as_clients_notice(int away, string weight)
+    public void The_severity_depends_on_how_many_nodes_are_down(int away, string weight)
     {
         var summary = HealthSummary.Of(
             Cluster([.. Enumerable.Range(1, 5).Select(i => i <= away ? Up($"n{i}") with { Reachable = false, Node = null } : Up($"n{i}"))]),
@@ -43,7 +43,7 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
-    public void What_ends_by_itself_is_no_trouble()
+    public void Moving_slots_count_as_busy_and_not_as_trouble()
     {
         var moving = Settled with { Settled = false, Summary = "300 slots move." };
         var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), moving);

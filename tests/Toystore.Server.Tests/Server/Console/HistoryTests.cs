@@ -16,7 +16,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Who_does_not_answer_is_remembered()
+    public void The_history_of_a_silent_member_is_kept()
     {
         var joined = History.Join(History.Join(null, Told("n1", 0), Noon), Told("n2", 0), Noon);
         Assert.Equal(["n1", "n2"], joined.Keys.Order());

@@ -53,7 +53,7 @@ public sealed class KeyFolderTests
     [InlineData("", "keys?view=list&key=k", new string[0])]
     [InlineData("img/2024/", "keys?in=img%2F2024%2F&view=list&key=k", new[] { "img/", "img/2024/" })]
     [InlineData("user:1", "keys?in=user%3A1&view=list&key=k", new[] { "user:", "user:1" })]
-    public void The_way_back_is_in_the_address(string beginning, string address, string[] way)
+    public void Breadcrumbs_follow_from_the_address(string beginning, string address, string[] way)
     {
         var place = new KeyPlace(beginning, "list", "k");
         Assert.Equal(address, place.Address);

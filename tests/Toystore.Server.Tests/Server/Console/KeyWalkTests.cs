@@ -38,7 +38,7 @@ public sealed class KeyWalkTests
     }
 
     [Fact]
-    public void What_fails_says_why_and_can_be_tried_again() =>
+    public void A_failed_listing_says_why_and_can_be_retried() =>
         TestCluster.Run(async cluster =>
         {
             await cluster[0].PutAsync("k", TestCluster.Value("v"));

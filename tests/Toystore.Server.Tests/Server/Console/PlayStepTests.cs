@@ -16,7 +16,7 @@ public sealed class PlayStepTests
     ];
 
     [Fact]
-    public void A_cut_is_told_from_its_beginning_to_what_comes_of_it()
+    public void Each_stage_of_a_partition_gets_its_own_explanation()
     {
         var told = new[]
         {
@@ -113,7 +113,7 @@ public sealed class PlayStepTests
         );
 
     [Fact]
-    public void Who_has_said_nothing_yet_is_not_taken_for_one_who_sees_trouble() =>
+    public void A_node_that_has_not_reported_yet_does_not_indicate_a_partition() =>
         Assert.Equal(PlayStep.Whole, PlayStep.Of(Whole, static (_, _) => null, []));
 
     private static Func<string, string, string?> All(string state) => (_, _) => state;

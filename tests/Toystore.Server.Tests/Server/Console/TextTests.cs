@@ -32,7 +32,7 @@ public sealed class TextTests
     [InlineData(@"a\x")]
     [InlineData(@"a\xg1")]
     [InlineData(@"a\n")]
-    public void What_is_no_key_is_explained(string text)
+    public void An_invalid_key_is_explained(string text)
     {
         Assert.False(KeyName.TryRead(text, out _, out var problem));
         Assert.EndsWith(".", problem, StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class TextTests
     [InlineData("""{"half a character":"\ud800"}""", ValueForm.Text)]
     [InlineData("hello\nyou", ValueForm.Text)]
     [InlineData("\0", ValueForm.Hex)]
-    public void A_value_is_shown_as_what_it_is(string value, ValueForm form) =>
+    public void The_display_format_is_detected_from_the_value(string value, ValueForm form) =>
         Assert.Equal(form, ValueText.FormOf(Encoding.UTF8.GetBytes(value)));
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class TextTests
     [InlineData("{", ValueForm.Json, "This is not valid JSON")]
     [InlineData("0", ValueForm.Hex, "Hexadecimal")]
     [InlineData("xy", ValueForm.Hex, "Hexadecimal")]
-    public void What_is_no_value_in_that_form_is_explained(string text, ValueForm form, string part)
+    public void Input_that_is_invalid_in_its_format_is_explained(string text, ValueForm form, string part)
     {
         Assert.False(ValueText.TryRead(text, form, out _, out var problem));
         Assert.Contains(part, problem, StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed class AccessPassageTests
     [InlineData("elsewhere.example:8101", 421)]
     [InlineData("notlocalhost", 421)]
     [InlineData("127.0.0.1.elsewhere.example", 421)]
-    public async Task Where_nobody_is_asked_a_name_that_anybody_could_give_this_machine_leads_nowhere(string host, int status)
+    public async Task Without_authentication_a_host_name_that_allows_DNS_rebinding_is_refused(string host, int status)
     {
         var passage = new AccessPassage(new DoorAccess([], null, TimeProvider.System) { ChecksHost = true }, "http");
         for (var again = 0; again < 2; again++)
@@ -43,7 +43,7 @@ public sealed class AccessPassageTests
     [InlineData("Bearer \u00e9123456789abcdef", 401)]
     [InlineData(Token, 401)]
     [InlineData("", 401)]
-    public async Task A_token_opens_and_nothing_else_does(string authorization, int status)
+    public async Task Only_the_right_token_is_admitted(string authorization, int status)
     {
         var passage = new AccessPassage(new DoorAccess(["one-that-was-before", Token], null, TimeProvider.System), "http");
         Assert.Equal(status, await AskAsync(passage, "/v1/keys/k", ("Authorization", authorization)));
@@ -51,7 +51,7 @@ public sealed class AccessPassageTests
     }
 
     [Fact]
-    public async Task Who_is_refused_hears_of_every_way_to_send_a_token()
+    public async Task A_refusal_lists_every_way_to_send_a_token()
     {
         var context = Request("/v1/keys/k");
         await AccessPassage.RefuseAsync(context, Problem.Stranger);

@@ -43,7 +43,7 @@ public sealed class BodyTests
     }
 
     [Fact]
-    public async Task A_client_that_waits_for_leave_is_not_asked_for_what_would_be_refused()
+    public async Task A_body_that_would_be_refused_gets_no_100_Continue()
     {
         await using var door = await Door.OpenAsync(Small);
         var reply = await door.SendRaw("PUT /v1/keys/k HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 1001\r\n\r\n");

@@ -38,7 +38,7 @@ public sealed class ChangeRoutesTests
     }
 
     [Fact]
-    public async Task Only_a_plan_is_made_for_who_asks_from_elsewhere()
+    public async Task A_remote_client_may_only_plan_a_change()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -53,7 +53,7 @@ public sealed class ChangeRoutesTests
     }
 
     [Fact]
-    public async Task What_moves_is_shown()
+    public async Task Pending_moves_are_returned()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -82,7 +82,7 @@ public sealed class ChangeRoutesTests
     [Theory]
     [InlineData("GET", "/v1/cluster/changes", "POST")]
     [InlineData("POST", "/v1/cluster/moves", "GET, HEAD")]
-    public async Task Other_methods_are_told_which_there_are(string method, string path, string allow)
+    public async Task A_wrong_method_gets_the_list_of_allowed_ones(string method, string path, string allow)
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send(method, path);

@@ -63,7 +63,7 @@ public sealed class ClusterKeyRoutesTests
     [InlineData("Forwarded", "for=127.0.0.1")]
     [InlineData("X-Real-IP", "127.0.0.1")]
     [InlineData("Via", "1.1 proxy")]
-    public async Task Who_may_speak_for_somebody_elsewhere_is_refused(string header, string value, string problem = "not-from-here")
+    public async Task Requests_from_a_proxy_or_a_browser_are_refused(string header, string value, string problem = "not-from-here")
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal((403, problem), (await Post(door, Use, (header, value))) is var post ? (post.Status, post.Problem) : default);
@@ -87,7 +87,7 @@ public sealed class ClusterKeyRoutesTests
     }
 
     [Fact]
-    public async Task Behind_something_that_checks_who_asks_they_may_be_changed_from_elsewhere()
+    public async Task An_option_allows_key_changes_from_other_machines()
     {
         await using var door = await Door.OpenAsync(new HttpDoorOptions { KeysFromElsewhere = true }, more: app =>
             Come(app, "10.1.2.3", "10.1.2.4")
@@ -96,7 +96,7 @@ public sealed class ClusterKeyRoutesTests
     }
 
     [Fact]
-    public async Task Other_methods_are_told_which_there_are()
+    public async Task A_wrong_method_gets_the_list_of_allowed_ones()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send("DELETE", "/v1/cluster/keys");

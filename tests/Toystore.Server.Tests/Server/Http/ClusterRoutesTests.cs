@@ -3,7 +3,7 @@ namespace Toystore.Tests.Server.Http;
 public sealed class ClusterRoutesTests
 {
     [Fact]
-    public async Task The_ring_is_told_in_camel_case()
+    public async Task The_ring_is_returned_in_camel_case()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -13,7 +13,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task What_is_kept_for_whom_is_told_and_who_did_not_say()
+    public async Task Hints_and_silent_members_are_reported()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -23,7 +23,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task How_repairs_go_is_told_and_a_post_has_them_begin()
+    public async Task GET_reports_repairs_and_POST_starts_them()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -38,7 +38,7 @@ public sealed class ClusterRoutesTests
     [InlineData("slot=")]
     [InlineData("slot=1&slot=2")]
     [InlineData("key=k")]
-    public async Task A_slot_that_is_none_is_refused(string query)
+    public async Task An_invalid_slot_is_refused(string query)
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Get($"/v1/cluster/repair?{query}");
@@ -46,7 +46,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task Where_a_key_lives_is_asked_with_any_key()
+    public async Task The_placement_route_accepts_any_key()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.SendTarget("GET", "/v1/cluster/keys/a%2F..//b");
@@ -59,7 +59,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task What_members_remember_is_told_of_an_hour_or_as_many_seconds_as_are_asked()
+    public async Task The_history_covers_an_hour_or_the_requested_seconds()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -72,7 +72,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task What_each_owner_holds_is_asked_with_any_key()
+    public async Task The_copies_route_accepts_any_key()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.SendTarget("GET", "/v1/cluster/copies/a%2F..//b");
@@ -141,7 +141,7 @@ public sealed class ClusterRoutesTests
     [InlineData("POST", "/health/live", "GET, HEAD")]
     [InlineData("PUT", "/k", "GET, HEAD")]
     [InlineData("DELETE", "/", "GET, HEAD, POST")]
-    public async Task A_method_that_is_not_there_is_told_which_are(string method, string path, string allow)
+    public async Task A_wrong_method_gets_the_list_of_allowed_ones(string method, string path, string allow)
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send(method, path);

@@ -10,7 +10,7 @@ public sealed class KeyRoutesTests
     private static readonly string TagOfV = EntityTags.Of(new Value("v"u8.ToArray()));
 
     [Fact]
-    public async Task What_was_put_is_got_back_byte_for_byte_with_its_type()
+    public async Task A_value_comes_back_byte_for_byte_with_its_type()
     {
         await using var door = await Door.OpenAsync();
         byte[] bytes = [0, 1, 255, 13, 10];
@@ -47,7 +47,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_write_that_is_done_says_what_it_promised()
+    public async Task A_successful_write_reports_its_copies_and_durability()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Put("/v1/keys/k", "v");
@@ -64,7 +64,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task An_answer_in_which_somebody_stood_in_for_an_owner_says_so_and_no_other_does()
+    public async Task Only_an_answer_that_used_stand_ins_says_so()
     {
         await using var door = await Door.OpenAsync();
         Assert.Null((await door.Put("/v1/keys/k", "v")).Header("Toystore-Stand-Ins"));
@@ -92,7 +92,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_delete_says_what_it_promised_too()
+    public async Task A_successful_delete_reports_its_copies_and_durability()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send("DELETE", "/v1/keys/k");
@@ -121,7 +121,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task An_empty_value_is_a_value()
+    public async Task An_empty_value_differs_from_a_missing_one()
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k", "");
@@ -145,7 +145,7 @@ public sealed class KeyRoutesTests
     [InlineData("*", 304)]
     [InlineData("\"ctx-1\"", 200)]
     [InlineData("nonsense", 200)]
-    public async Task A_reader_that_has_it_already_is_not_sent_it_again(string ifNoneMatch, int status)
+    public async Task A_matching_ETag_gets_not_modified(string ifNoneMatch, int status)
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k", "v");
@@ -328,7 +328,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_context_that_is_given_goes_before_that_of_the_tag()
+    public async Task An_explicit_context_overrides_that_of_the_tag()
     {
         await using var door = await Door.OpenAsync();
         await door.Send("DELETE", "/v1/keys/k", null, ("If-Match", "\"seen\""), ("Toystore-Context", "given"));
@@ -386,7 +386,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Two_ways_of_saying_what_must_be_there_are_one_too_many()
+    public async Task If_Match_together_with_If_None_Match_is_refused()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Put("/v1/keys/k", "v", ("If-Match", "*"), ("If-None-Match", "*"));
@@ -402,7 +402,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_type_that_another_door_let_in_cannot_break_the_answer()
+    public async Task A_type_that_another_protocol_stored_cannot_break_the_answer()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = new ReadOutcome.Found(
@@ -453,7 +453,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_reader_that_leaves_gives_up_its_read()
+    public async Task A_disconnect_cancels_a_read()
     {
         await using var door = await Door.OpenAsync();
         door.Store.Gate = new TaskCompletionSource().Task;
@@ -470,7 +470,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_writer_that_leaves_does_not()
+    public async Task A_disconnect_does_not_cancel_a_write()
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k", "v");
@@ -478,7 +478,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task The_server_does_not_say_what_it_is()
+    public async Task Responses_have_no_Server_header()
     {
         await using var door = await Door.OpenAsync();
         Assert.Null((await door.Get("/v1/keys/k")).Header("Server"));

@@ -19,7 +19,7 @@ public sealed class ListRouteTests
     }
 
     [Fact]
-    public async Task Next_goes_behind_after_as_it_is()
+    public async Task The_next_cursor_can_be_passed_unchanged_as_after()
     {
         await using var door = await Door.OpenAsync();
         Key last = Key.From(new byte[] { (byte)'a', (byte)'&', 0, 0xFF, (byte)'+' });
@@ -30,7 +30,7 @@ public sealed class ListRouteTests
     }
 
     [Fact]
-    public async Task A_shell_can_have_a_key_a_line()
+    public async Task The_text_format_has_one_key_per_line()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextList = new ListOutcome.Page(["a b", "c\nd"], "c\nd");
@@ -66,7 +66,7 @@ public sealed class ListRouteTests
     }
 
     [Fact]
-    public async Task A_listing_that_asks_for_nothing_special_is_as_the_options_have_it()
+    public async Task A_listing_without_parameters_has_the_default_options()
     {
         await using var door = await Door.OpenAsync();
         await door.Get("/v1/keys?");

@@ -91,7 +91,7 @@ public sealed class OpenApiTests
     }
 
     [Fact]
-    public void What_can_be_refused_for_want_of_a_token_says_how_to_send_one()
+    public void Routes_that_need_a_token_document_how_to_send_it()
     {
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         var schemes = document

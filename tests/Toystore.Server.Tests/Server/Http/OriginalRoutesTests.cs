@@ -80,7 +80,7 @@ public sealed class OriginalRoutesTests
     }
 
     [Fact]
-    public async Task What_is_not_a_form_is_told_so()
+    public async Task A_body_that_is_not_a_form_is_refused()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send("POST", "/", new StringContent("{}", Encoding.UTF8, "application/json"));
@@ -115,7 +115,7 @@ public sealed class OriginalRoutesTests
     }
 
     [Fact]
-    public async Task A_path_that_somebody_else_serves_is_theirs()
+    public async Task Paths_that_other_handlers_serve_are_left_to_them()
     {
         await using var door = await Door.OpenAsync(more: app =>
         {
@@ -126,7 +126,7 @@ public sealed class OriginalRoutesTests
     }
 
     [Fact]
-    public async Task Switched_off_they_leave_every_other_path_to_the_next_in_line()
+    public async Task Disabled_legacy_routes_pass_requests_to_the_next_handler()
     {
         await using var door = await Door.OpenAsync(new HttpDoorOptions { OriginalRoutes = false });
         Assert.Equal((404, 404, 0), ((await door.Get("/k")).Status, (await door.Get("/")).Status, door.Store.Calls));

@@ -116,7 +116,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task What_was_needed_and_what_was_got_are_told()
+    public async Task An_error_has_the_needed_and_the_received_counts()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextWrite = new WriteOutcome.Unknown(2, 1, "Send it again.");
@@ -128,7 +128,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task What_was_deleted_has_a_context()
+    public async Task A_deleted_key_has_a_context()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = new ReadOutcome.NotFound(Context);

@@ -70,7 +70,7 @@ public sealed class SeveralValuesTests
     [InlineData("multipart/mixed;q=0.5, application/json", "application/json")]
     [InlineData("application/json;q=0.5, multipart/mixed", "multipart/mixed")]
     [InlineData(";;;", "application/json")]
-    public async Task The_form_is_the_one_the_client_likes_best(string accept, string contentType)
+    public async Task The_format_follows_the_Accept_header(string accept, string contentType)
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = Three;

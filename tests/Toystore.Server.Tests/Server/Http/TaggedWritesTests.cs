@@ -33,7 +33,7 @@ public sealed class TaggedWritesTests
         });
 
     [Fact]
-    public void A_weak_tag_is_too_little_to_write_on() =>
+    public void A_weak_tag_never_matches_for_a_write() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");

@@ -113,13 +113,13 @@ public sealed class TargetTests
     }
 
     [Fact]
-    public void What_is_encoded_decodes_to_itself() =>
+    public void Decoding_undoes_encoding() =>
         Gen.Byte.Array.Sample(bytes =>
             PercentEncoding.TryDecode(PercentEncoding.Encode(bytes), int.MaxValue, out var decoded) && decoded.AsSpan().SequenceEqual(bytes)
         );
 
     [Fact]
-    public void No_text_whatever_makes_decoding_fail_otherwise_than_by_saying_so() =>
+    public void Decoding_never_throws() =>
         Gen.String.Sample(text =>
         {
             PercentEncoding.TryDecode(text, 16, out var bytes);
@@ -133,7 +133,7 @@ public sealed class TargetTests
     public void Percent_signs_without_digits_are_no_target(string text) => Assert.False(PercentEncoding.TryDecode(text, 16, out _));
 
     [Fact]
-    public void A_dot_is_escaped_so_that_nobody_takes_it_for_a_step() =>
+    public void A_dot_is_escaped_so_that_it_is_not_resolved_as_a_path_segment() =>
         Assert.Equal("%2E%2E%2Fa-b_c~D9", PercentEncoding.Encode("../a-b_c~D9"u8));
 
     [Fact]

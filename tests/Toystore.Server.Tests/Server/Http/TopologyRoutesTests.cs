@@ -19,7 +19,7 @@ public sealed class TopologyRoutesTests
     }
 
     [Fact]
-    public async Task What_was_decided_is_shown()
+    public async Task The_history_of_decisions_is_returned()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(
@@ -68,7 +68,7 @@ public sealed class TopologyRoutesTests
     [InlineData("POST", "/v1/cluster/topology", "GET, HEAD")]
     [InlineData("DELETE", "/v1/cluster/topology/history", "GET, HEAD")]
     [InlineData("GET", "/v1/cluster/topology/force", "POST")]
-    public async Task Other_methods_are_told_which_there_are(string method, string path, string allow)
+    public async Task A_wrong_method_gets_the_list_of_allowed_ones(string method, string path, string allow)
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send(method, path);
@@ -79,7 +79,7 @@ public sealed class TopologyRoutesTests
     [InlineData("/v1/cluster/topologyx")]
     [InlineData("/v1/cluster/topology/")]
     [InlineData("/v1/cluster/topology/forced")]
-    public async Task There_is_nothing_else_below(string path)
+    public async Task Unknown_subpaths_get_404(string path)
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal((404, "no-such-path"), (await door.Get(path)) is var reply ? (reply.Status, reply.Problem) : default);

@@ -20,7 +20,7 @@ public sealed class AdmissionTests
     [InlineData("MULTI")]
     [InlineData("SLOWLOG GET")]
     [InlineData("TOY.CONSISTENCY 1 1 GET a")]
-    public async Task Who_has_not_said_the_token_is_told_nothing(string request)
+    public async Task An_unauthenticated_client_learns_nothing(string request)
     {
         await using var client = _server.Connect();
         Assert.Equal(Refused, await client.AskAsync(request));
@@ -28,7 +28,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task RESET_takes_the_admission_back()
+    public async Task RESET_logs_the_client_out()
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync($"AUTH {Token}"));
@@ -38,7 +38,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Where_nobody_is_asked_RESET_shuts_nobody_out()
+    public async Task RESET_locks_nobody_out_without_authentication()
     {
         await using var client = new RespServer().Connect();
         Assert.Equal("+RESET", await client.AskAsync("RESET"));

@@ -18,7 +18,7 @@ public sealed class ClosedConnectionTests
 
     // As in: printf 'KEYS *\r\n' | nc -N HOST PORT
     [Fact]
-    public async Task Who_only_sends_nothing_more_gets_all_keys()
+    public async Task A_half_closed_client_gets_all_keys()
     {
         var store = new PagedToystore();
         await using var server = await ServeAsync(store);
@@ -31,7 +31,7 @@ public sealed class ClosedConnectionTests
     }
 
     [Fact]
-    public async Task For_who_reads_nothing_more_no_further_keys_are_looked_for()
+    public async Task A_reset_connection_stops_the_listing()
     {
         var store = new PagedToystore();
         await using (var server = await ServeAsync(store))

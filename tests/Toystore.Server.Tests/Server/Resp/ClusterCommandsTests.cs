@@ -82,14 +82,14 @@ public sealed class ClusterCommandsTests
     [Theory]
     [InlineData("ok", "n1", "n2", "n3 is away")]
     [InlineData("fail", "n1", "n2 is away", "n3 is away")]
-    public async Task The_state_is_that_of_commands(string state, params string[] members)
+    public async Task The_cluster_state_reflects_whether_commands_have_a_quorum(string state, params string[] members)
     {
         await using var client = Node("n1", members).Connect();
         Assert.Contains($"cluster_state:{state}\r\n", await client.AskAsync("CLUSTER INFO"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Who_knows_no_member_says_so()
+    public async Task A_node_that_knows_no_members_answers_TRYAGAIN()
     {
         await using var client = Node("n1").Connect();
         Assert.StartsWith("-TRYAGAIN", await client.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);

@@ -21,7 +21,7 @@ public sealed class HiddenSiblingTests : SingleNodeTests
     [InlineData("EVAL return(redis.call(ARGV[1])) 0 flushdb", "+OK", false)]
     [InlineData("FLUSHALL", "+OK", false)]
     [InlineData("FLUSHALL", "+OK", true)]
-    public async Task A_delete_removes_it_for_all_readers(string request, string reply, bool isBehindExpired)
+    public async Task A_delete_removes_a_hidden_sibling_for_all_readers(string request, string reply, bool isBehindExpired)
     {
         await HideAsync(Node, isBehindExpired);
         await using var client = Server.Connect();
@@ -37,7 +37,7 @@ public sealed class HiddenSiblingTests : SingleNodeTests
     [Theory]
     [InlineData("jsonl")]
     [InlineData("rdb")]
-    public async Task An_export_does_not_bring_it_back_for_Redis_clients(string format)
+    public async Task An_export_does_not_bring_a_hidden_sibling_back_for_Redis_clients(string format)
     {
         await using var node = await ToystoreTestNode.StartAsync(null, Cancel);
         await HideAsync(node.Store, isBehindExpired: false);

@@ -45,7 +45,7 @@ public sealed class KeyspaceCommandsTests
 
     // Such as a pipe into nc, which closes its side at once.
     [Fact]
-    public async Task What_fits_one_page_is_answered_all_the_same()
+    public async Task A_single_page_is_answered_even_after_the_client_has_left()
     {
         _store.NextList = new ListOutcome.Page(["k"], null);
         _session.HasLeft = true;

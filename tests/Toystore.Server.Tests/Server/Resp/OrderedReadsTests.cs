@@ -46,7 +46,7 @@ public sealed class OrderedReadsTests
     }
 
     [Fact]
-    public async Task An_error_takes_the_place_of_all_when_none_is_under_way_any_more()
+    public async Task An_error_replaces_the_reply_after_all_pending_reads_have_ended()
     {
         var underway = 0;
         var reads = new OrderedReads(100, async number =>

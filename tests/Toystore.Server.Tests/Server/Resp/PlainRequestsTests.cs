@@ -250,7 +250,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     [InlineData(StoreWrite.ReadOnly, "-READONLY")]
     [InlineData(StoreWrite.Overloaded, "-TRYAGAIN")]
     [InlineData(StoreWrite.Failed, "-UNKNOWN")]
-    public async Task What_the_disk_does_not_take_is_answered_with_the_error_of_a_single_write(StoreWrite outcome, string error)
+    public async Task A_write_that_the_disk_refuses_is_answered_with_the_error_of_a_single_write(StoreWrite outcome, string error)
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync("SET k 1"));

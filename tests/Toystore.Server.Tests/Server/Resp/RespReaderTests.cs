@@ -57,7 +57,7 @@ public sealed class RespReaderTests
     [InlineData("*1\r\nPING\r\n", "expected '$', got 'P'")]
     [InlineData("*1\r\n$536870913\r\n", "invalid bulk length")]
     [InlineData("echo \"a\r\n", "unbalanced quotes in request")]
-    public void What_is_no_request_is_named(string bytes, string problem) =>
+    public void A_malformed_request_gets_a_specific_error(string bytes, string problem) =>
         Assert.Equal(problem, Assert.Throws<RespException>(() => ReadAll(Encoding.Latin1.GetBytes(bytes), 1000)).Message);
 
     // Whatever comes, it is a request, an error, or not all that there will be; and it ends.

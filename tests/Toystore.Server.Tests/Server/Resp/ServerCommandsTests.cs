@@ -78,7 +78,7 @@ public sealed class ServerCommandsTests
     [InlineData("FLUSHALL")]
     [InlineData("FLUSHDB")]
     [InlineData("TOY.CONSISTENCY 1 1 SET a 1")]
-    public async Task Who_is_held_back_by_a_pause_is_counted_as_blocked(string write)
+    public async Task A_paused_client_counts_as_blocked(string write)
     {
         await using var client = _server.Connect();
         await using var other = _server.Connect();

@@ -35,7 +35,7 @@ public sealed class ToyCommandsTests
     [InlineData("TOY.CONSISTENCY 1 x", "-ERR R and W must be ")]
     [InlineData("TOY.CONSISTENCY 1 1 TOY.CONSISTENCY 1 1", "-ERR toy.consistency asks no owners of a key")]
     [InlineData("TOY.CONSISTENCY 1 1 NONSENSE", "-ERR unknown command")]
-    public async Task What_makes_no_sense_is_refused(string request, string reply)
+    public async Task Invalid_arguments_are_refused(string request, string reply)
     {
         await using var client = _server.Connect();
         Assert.StartsWith(reply, await client.AskAsync(request), StringComparison.Ordinal);

@@ -36,7 +36,7 @@ public sealed class HappyEyeballsTests
     }
 
     [Fact]
-    public async Task Where_all_refuse_the_host_does()
+    public async Task The_connection_is_refused_if_all_addresses_refuse()
     {
         int port;
         using (var closed = Listen(First, 0))
@@ -51,7 +51,7 @@ public sealed class HappyEyeballsTests
     }
 
     [Fact]
-    public async Task Who_stops_waiting_is_told_so()
+    public async Task Cancelling_throws_with_the_token_of_the_caller()
     {
         using var silent = new SilentAddress(First);
         using var stopping = new CancellationTokenSource();

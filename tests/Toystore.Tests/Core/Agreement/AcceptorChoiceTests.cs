@@ -19,14 +19,14 @@ public sealed class AcceptorChoiceTests
     [InlineData("1 2 3 4 5", "1a 2a 3a 4a 5a 6b", "1 2 3 4 6")]
     [InlineData("5 6 1 3 2", "1a 2a 3b 4b 5c 6c", "1 2 3 5 6")]
     [InlineData("1 2 3", "", "")]
-    public void Zones_share_them_and_those_that_are_stay(string present, string members, string expected)
+    public void Acceptors_are_spread_over_zones_and_current_ones_stay(string present, string members, string expected)
     {
         var names = AcceptorChoice.Choose([.. Numbers(present).Select(Name)], Members(members));
         Assert.Equal(Numbers(expected), names.Select(name => name.Node.Value));
     }
 
     [Fact]
-    public void Whose_disk_is_not_known_stays_under_the_old_name_and_is_not_named_anew() =>
+    public void A_member_with_an_unknown_disk_can_stay_an_acceptor_but_not_become_one() =>
         Assert.Equal(
             [Name(1), Name(2), Name(3)],
             AcceptorChoice.Choose(
@@ -36,15 +36,15 @@ public sealed class AcceptorChoiceTests
         );
 
     [Fact]
-    public void Whose_disk_is_another_by_now_is_named_with_that() =>
+    public void An_acceptor_with_a_new_disk_is_named_with_that_disk() =>
         Assert.Equal([new AcceptorName(N(1), new DiskId(99))], AcceptorChoice.Choose([Name(1)], [new(N(1), "a", new DiskId(99))]));
 
     [Fact]
-    public void Of_those_that_may_stay_the_ones_that_are_heard_of_do() =>
+    public void Current_acceptors_with_known_disks_are_preferred() =>
         Assert.Equal([Name(2)], AcceptorChoice.Choose([Name(1), Name(2)], [new(N(1), "a", null), new(N(2), "a", Name(2).Disk)]));
 
     [Fact]
-    public void Whoever_chooses_chooses_the_same_and_chooses_it_again()
+    public void The_choice_is_deterministic_and_stable()
     {
         var members = Gen.Select(Gen.Int[1, 9], Gen.Int[0, 3])
             .List[1, 9]

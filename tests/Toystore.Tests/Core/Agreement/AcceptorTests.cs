@@ -10,7 +10,7 @@ public sealed class AcceptorTests
     private static readonly AcceptorState Aware = Knowing(2, First);
 
     [Fact]
-    public void It_promises_a_ballot_once_it_is_on_the_disk()
+    public void An_acceptor_promises_a_ballot_once_it_is_on_the_disk()
     {
         var (reply, next) = Two.Handle(Aware, Prepare(1));
         Assert.Equal(new RegisterReply.Promised(Name(2), First.Instance, Ballot(1), null), reply);
@@ -53,7 +53,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void It_accepts_at_the_ballot_that_it_promised()
+    public void An_acceptor_accepts_at_the_ballot_that_it_promised()
     {
         var (reply, next) = Two.Handle(Aware with { Promised = Ballot(1) }, Accept(1, Second("x")));
         Assert.Equal(new RegisterReply.Accepted(Name(2), First.Instance, Ballot(1)), reply);
@@ -61,7 +61,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void What_it_has_accepted_it_accepts_again_without_a_write_and_nothing_else_at_that_ballot()
+    public void A_repeated_accept_needs_no_write_and_another_value_at_its_ballot_is_refused()
     {
         var state = Aware with { Promised = Ballot(1), Vote = new Vote(Ballot(1), Second("x")) };
         Assert.Equal(
@@ -72,15 +72,15 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void It_accepts_nothing_below_its_promise() =>
+    public void An_acceptor_accepts_nothing_below_its_promise() =>
         Assert.IsType<RegisterReply.Beaten>(Two.Handle(Aware with { Promised = Ballot(2) }, Accept(1, Second("x"))).Reply);
 
     [Fact]
-    public void It_accepts_nothing_at_a_ballot_that_it_does_not_remember() =>
+    public void An_acceptor_accepts_nothing_at_a_ballot_that_it_does_not_remember() =>
         Assert.Equal(Refusal.Forgotten, Reason(Two.Handle(Aware, Accept(1, Second("x")))));
 
     [Fact]
-    public void What_does_not_follow_the_newest_decree_is_not_accepted()
+    public void A_decree_that_does_not_follow_the_newest_decree_is_not_accepted()
     {
         var state = Aware with { Promised = Ballot(1) };
         Assert.Equal(Refusal.Conflict, Reason(Two.Handle(state, Accept(1, Second("x").Next([Name(1)], Value("y"))))));
@@ -131,14 +131,14 @@ public sealed class AcceptorTests
         );
 
     [Fact]
-    public void What_is_asked_of_another_disk_is_refused() =>
+    public void A_request_for_another_disk_is_refused() =>
         Assert.Equal(
             Refusal.OtherDisk,
             Reason(Two.Handle(Aware, new RegisterRequest.Prepare(First.Instance, new AcceptorName(N(2), new DiskId(99)), Ballot(1))))
         );
 
     [Fact]
-    public void What_is_learned_ends_the_instance()
+    public void Learning_a_decree_ends_the_instance()
     {
         var (reply, next) = Two.Handle(
             Aware with
@@ -160,7 +160,7 @@ public sealed class AcceptorTests
         );
 
     [Fact]
-    public void Who_tells_an_old_decree_is_told_the_newest() =>
+    public void An_old_decree_is_answered_with_the_newest() =>
         Assert.Equal(
             new AcceptorAnswer(new RegisterReply.Overtaken(Name(2), Second("x")), null),
             Two.Handle(Knowing(2, Second("x")), new RegisterRequest.Learn(First))
@@ -179,7 +179,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void What_an_operator_forces_is_taken_if_its_number_is_higher()
+    public void A_forced_decree_is_adopted_if_its_number_is_higher()
     {
         var forced = First.Forced(0xB, [Name(1)], Value("two"));
         Assert.Equal(forced, Two.Handle(Aware, new RegisterRequest.Force(forced)).Next!.Newest);
@@ -224,7 +224,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void Who_has_voted_under_a_list_of_seeds_never_votes_under_another()
+    public void A_node_that_has_voted_under_a_list_of_seeds_never_votes_under_another()
     {
         var voted = New(2) with { Promised = Ballot(1), Vote = new Vote(Ballot(1), First) };
         var edited = new SeedList([N(2), N(3), N(4)]);
@@ -240,7 +240,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void Who_is_no_seed_founds_nothing_and_learns_what_was_founded()
+    public void A_node_that_is_not_a_seed_founds_nothing_and_learns_what_was_founded()
     {
         var joiner = new Acceptor(N(2), null);
         Assert.Equal(
@@ -258,7 +258,7 @@ public sealed class AcceptorTests
         );
 
     [Fact]
-    public void Asked_it_says_who_it_is_and_what_it_knows() =>
+    public void An_acceptor_reports_its_name_and_its_newest_decree() =>
         Assert.Equal(new RegisterReply.Known(Name(2), First), Two.Handle(Aware, RegisterRequest.Ask.Instance).Reply);
 
     private static RegisterRequest.Prepare Prepare(ulong number) => new(First.Instance, Name(2), Ballot(number));

@@ -26,7 +26,7 @@ public sealed class AmendmentTests
     }
 
     [Fact]
-    public void A_change_is_made_of_what_others_got_through_before_it()
+    public void An_overtaken_change_is_recomputed_from_the_newer_decree()
     {
         var seen = new List<Decree>();
         var amendment = new Amendment(N(1), First, decree => Remember(seen, decree), new Random(1));
@@ -65,7 +65,7 @@ public sealed class AmendmentTests
     }
 
     [Fact]
-    public void Who_is_beaten_pauses_longer_each_time_and_then_tries_above()
+    public void An_outbid_proposer_backs_off_and_retries_with_a_higher_ballot()
     {
         var amendment = new Amendment(N(1), First, decree => new Verdict.Propose(decree.Next([Name(1)], Value("mine"))), new Random(1));
         var step = amendment.Begin();

@@ -7,7 +7,7 @@ namespace Toystore.Tests.Core.Agreement;
 public sealed class DecreeTests
 {
     [Fact]
-    public void Each_names_the_one_it_follows_and_the_seeds_it_began_with()
+    public void A_decree_names_its_predecessor_and_the_original_seeds()
     {
         var second = Second("x");
         Assert.Equal((new Epoch(Lineage, 2), First.Fingerprint, Seeds.Fingerprint), (second.Epoch, second.Previous, second.Origin));
@@ -18,7 +18,7 @@ public sealed class DecreeTests
     }
 
     [Fact]
-    public void A_forced_one_has_the_next_number_of_another_lineage_and_is_not_later()
+    public void A_forced_decree_has_the_next_number_of_another_lineage_and_is_not_later()
     {
         var forced = First.Forced(0xB, [Name(1)], Value("two"));
         Assert.Equal((new Epoch(0xB, 2), First.Fingerprint, Seeds.Fingerprint), (forced.Epoch, forced.Previous, forced.Origin));
@@ -44,7 +44,7 @@ public sealed class DecreeTests
     }
 
     [Fact]
-    public void Acceptors_that_could_not_decide_are_not_named()
+    public void An_invalid_set_of_acceptors_is_refused()
     {
         Assert.Throws<ArgumentException>(() => First.Next([], default));
         Assert.Throws<ArgumentException>(() => First.Next([Name(1), new AcceptorName(N(1), new DiskId(99))], default));

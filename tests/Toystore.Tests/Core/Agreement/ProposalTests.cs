@@ -8,7 +8,7 @@ public sealed class ProposalTests
     private readonly Proposal _proposal = new(First, Second("mine"), Ballot(5));
 
     [Fact]
-    public void It_asks_all_acceptors_for_a_promise() =>
+    public void A_proposal_asks_all_acceptors_for_a_promise() =>
         Assert.Equal(
             [1UL, 2, 3],
             _proposal
@@ -27,7 +27,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void What_was_accepted_at_the_highest_ballot_is_proposed_in_place_of_the_own_decree()
+    public void The_decree_accepted_at_the_highest_ballot_replaces_the_proposed_one()
     {
         Promised(1, new Vote(Ballot(3), Second("low")));
         var step = Promised(2, new Vote(Ballot(4), Second("high")));
@@ -84,7 +84,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void Who_is_behind_is_told_the_newest_decree_and_asked_again()
+    public void An_acceptor_that_is_behind_is_told_the_newest_decree_and_asked_again()
     {
         Assert.Equal(
             [new Outgoing(N(2), new RegisterRequest.Learn(First))],
@@ -97,7 +97,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void It_is_beaten_when_too_few_are_left()
+    public void A_proposal_is_beaten_when_too_few_acceptors_are_left()
     {
         Assert.Null(Beaten(1, 7).Outcome);
         Assert.Equal(new ProposalOutcome.Beaten(Ballot(8, 2)), Beaten(2, 8).Outcome);
@@ -105,7 +105,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void One_that_is_beaten_does_not_stop_the_others()
+    public void One_refusal_does_not_end_a_proposal()
     {
         Beaten(1, 7);
         Promised(2);
@@ -115,7 +115,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void A_later_decree_ends_it_and_an_earlier_one_does_not()
+    public void A_later_decree_ends_a_proposal_and_an_earlier_one_does_not()
     {
         Assert.Equal(ProposalStep.Nothing, _proposal.Heard(new RegisterReply.Overtaken(Name(1), First)));
         Assert.Equal(
@@ -125,7 +125,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void Stopped_it_is_undecided_and_says_who_refused()
+    public void A_stopped_proposal_is_undecided_and_says_who_refused()
     {
         _proposal.Heard(new RegisterReply.Refused(Name(3), First.Instance, Refusal.NotNamed, First.Epoch));
         Assert.Equal([(N(3), Refusal.NotNamed)], Assert.IsType<ProposalOutcome.Undecided>(_proposal.Stop().Outcome).Refusals);

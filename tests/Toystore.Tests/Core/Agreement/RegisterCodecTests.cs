@@ -98,7 +98,7 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
-    public void What_is_cut_short_or_too_long_is_nothing()
+    public void Truncated_or_overlong_input_is_refused()
     {
         foreach (var bytes in Requests.Select(Bytes))
         {
@@ -114,7 +114,7 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
-    public void Damaged_messages_are_nothing_or_write_as_what_they_read_as()
+    public void Damaged_messages_are_refused_or_round_trip()
     {
         var random = new Random(1);
         var read = 0;
@@ -139,7 +139,7 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
-    public void A_state_with_any_bit_wrong_is_none()
+    public void A_state_with_any_bit_wrong_is_refused()
     {
         var bytes = AcceptorStateCodec.Encode(States[2]);
         for (var bit = 0; bit < bytes.Length * 8; bit++)
@@ -153,7 +153,7 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
-    public void A_state_that_contradicts_itself_is_none()
+    public void A_state_that_contradicts_itself_is_refused()
     {
         Assert.Null(
             AcceptorStateCodec.Decode(
@@ -166,7 +166,7 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
-    public void A_decree_with_impossible_acceptors_is_none()
+    public void A_decree_with_impossible_acceptors_is_refused()
     {
         foreach (
             AcceptorName[] acceptors in new AcceptorName[][]

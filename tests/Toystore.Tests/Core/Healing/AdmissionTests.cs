@@ -31,7 +31,7 @@ public sealed class AdmissionTests
         );
 
     [Fact]
-    public void That_the_floor_covers_a_dot_does_not_say_that_it_is_here()
+    public void A_dot_below_the_floor_does_not_count_as_already_stored()
     {
         Assert.Equal(Admission.TooLow, Of(Container.Absent(Mark), Holding(90), newest: 90));
         Assert.Equal(Admission.Stale, Of(Container.Absent(Mark), Holding(90)));
@@ -52,7 +52,7 @@ public sealed class AdmissionTests
     public void A_copy_of_what_is_here_is_taken_whatever_its_stamp() => Assert.Equal(Admission.Taken, Of(Holding(90), Holding(90)));
 
     [Fact]
-    public void What_rides_along_with_a_new_write_counts_too()
+    public void Old_siblings_of_a_new_write_need_the_current_stamp()
     {
         var both = Holding(90).Put(Sibling(120, generation: 8), default);
         Assert.Equal(2, both.Siblings.Length);

@@ -7,7 +7,7 @@ public sealed class BackgroundShareTests
     private const int Many = BackgroundShare.RequestsLeast;
 
     [Fact]
-    public void Work_begins_with_the_least_and_without_clients_it_soon_has_all()
+    public void The_share_starts_at_the_minimum_and_doubles_without_clients()
     {
         var share = new BackgroundShare();
         Assert.Equal(
@@ -25,7 +25,7 @@ public sealed class BackgroundShareTests
     }
 
     [Fact]
-    public void Before_it_is_known_what_requests_take_otherwise_one_window_is_kept_quiet()
+    public void One_window_is_kept_quiet_to_measure_the_baseline_latency()
     {
         var share = new BackgroundShare();
         Judge(share, 9);
@@ -41,7 +41,7 @@ public sealed class BackgroundShareTests
     [InlineData(7.8125, 0.8)]
     [InlineData(12.5, 0.5)]
     [InlineData(400, 0.5)]
-    public void What_is_too_slow_costs_as_much_as_it_is_too_slow_and_half_at_most(double milliseconds, double then)
+    public void The_share_falls_in_proportion_to_the_slowdown_and_by_at_most_half(double milliseconds, double then)
     {
         var share = Knowing(4);
         Judge(share, milliseconds);
@@ -49,7 +49,7 @@ public sealed class BackgroundShareTests
     }
 
     [Fact]
-    public void It_grows_by_a_half_until_clients_notice_it_and_then_by_a_quarter()
+    public void The_share_grows_by_a_half_until_clients_notice_it_and_then_by_a_quarter()
     {
         var share = new BackgroundShare();
         Judge(share, 4, wasBusy: false);
@@ -62,7 +62,7 @@ public sealed class BackgroundShareTests
     }
 
     [Fact]
-    public void It_never_falls_to_nothing_and_doubles_where_there_are_no_clients()
+    public void The_share_never_falls_to_zero_and_doubles_where_there_are_no_clients()
     {
         var share = Knowing(4);
         for (var i = 0; i < 9; i++)
@@ -76,7 +76,7 @@ public sealed class BackgroundShareTests
     }
 
     [Fact]
-    public void Windows_without_background_work_tell_what_is_usual_and_the_next_begins_low()
+    public void An_idle_window_updates_the_baseline_and_resets_the_share()
     {
         var share = Knowing(4);
         Judge(share, 400);
@@ -87,7 +87,7 @@ public sealed class BackgroundShareTests
     }
 
     [Fact]
-    public void What_was_learned_under_heavy_load_excuses_nothing_under_light_load()
+    public void A_baseline_from_heavy_load_decays_under_light_load()
     {
         var share = Knowing(100);
         Judge(share, 10);

@@ -30,7 +30,7 @@ public sealed class ExchangeCodecTests
     }
 
     [Fact]
-    public void A_message_cut_short_anywhere_is_none()
+    public void A_message_cut_short_anywhere_is_refused()
     {
         foreach (var bytes in Requests().Take(60))
         {
@@ -168,7 +168,7 @@ public sealed class ExchangeCodecTests
     [InlineData("04" + "0900000000000000" + "01" + "0201" + "0a" + "02" + "01" + "00" + "01" + "00", "a leaf twice")]
     [InlineData("05" + "01" + "0000" + "010000" + "00", "a key of no bytes")]
     [InlineData("06" + "0500000000000000" + "00" + "00", "a byte left over")]
-    public void What_would_not_have_been_written_is_no_request(string hex, string why) =>
+    public void A_noncanonical_request_is_refused(string hex, string why) =>
         Assert.True(ExchangeCodec.ReadRequest(Convert.FromHexString(hex)) is null, why);
 
     [Theory]
@@ -181,7 +181,7 @@ public sealed class ExchangeCodecTests
     [InlineData("04" + "01" + "0600000000000000" + "0700000000000000" + "00", "an actor that nothing refers to")]
     [InlineData("04" + "00" + "01" + "01" + "0900000000000000" + "01" + "02" + "03" + "03" + "00", "an index twice")]
     [InlineData("05" + "01" + "03" + "00", "an unknown outcome")]
-    public void What_would_not_have_been_written_is_no_answer(string hex, string why) =>
+    public void A_noncanonical_answer_is_refused(string hex, string why) =>
         Assert.True(ExchangeCodec.ReadAnswer(Convert.FromHexString(hex)) is null, why);
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class ExchangeMannerTests
     private const int Keys = 300;
 
     [Fact]
-    public void Who_gives_leaves_all_that_it_has_with_the_other_and_takes_nothing()
+    public void A_former_owner_sends_all_its_records_and_takes_none()
     {
         var (former, owner) = (new PureReplica(1), new PureReplica(2));
         for (var i = 0; i < Keys; i++)
@@ -37,7 +37,7 @@ public sealed class ExchangeMannerTests
     }
 
     [Fact]
-    public void What_the_other_could_not_store_is_not_given()
+    public void A_slot_is_not_settled_if_the_receiver_cannot_store_it()
     {
         var (former, owner) = (new PureReplica(1), new PureReplica(2) { IsFull = true });
         former.Put("a");
@@ -46,7 +46,7 @@ public sealed class ExchangeMannerTests
     }
 
     [Fact]
-    public void Who_knows_nothing_gets_everything_without_a_pause()
+    public void A_refill_copies_everything_without_a_pause()
     {
         var (gaining, owner) = (new PureReplica(1), new PureReplica(2));
         for (var i = 0; i < Keys; i++)

@@ -63,7 +63,7 @@ public sealed class ExchangeTests
 
     [Fact]
     [Slow]
-    public void What_either_held_before_the_exchange_both_hold_of_every_settled_slot_whatever_is_written_meanwhile() =>
+    public void Both_sides_hold_all_earlier_writes_of_a_settled_slot_despite_concurrent_writes() =>
         Gen.Select(Writes, Writes, Gen.Int[1, 5])
             .Sample(
                 (before, meanwhile, pace) =>
@@ -557,7 +557,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void A_verdict_says_when_what_it_rests_on_was_read()
+    public void A_verdict_has_the_time_of_the_read_that_it_is_based_on()
     {
         var (left, right) = Alike(100);
         left.Put("key-1");

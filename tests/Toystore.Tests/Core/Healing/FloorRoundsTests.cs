@@ -229,7 +229,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void Who_owns_a_slot_alone_has_its_ticket_as_floor()
+    public void A_sole_owner_has_its_ticket_as_floor()
     {
         var pack = new FloorPack(1);
         pack.SetClocks(100);
@@ -238,7 +238,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void Who_does_not_own_a_slot_has_no_floor_of_it()
+    public void A_node_has_no_floor_for_a_slot_that_it_does_not_own()
     {
         var pack = new FloorPack(5);
         pack.SetClocks(100);
@@ -290,7 +290,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void Terms_are_of_the_moment_at_which_they_were_made()
+    public void Terms_do_not_change_after_they_are_created()
     {
         var pack = new FloorPack();
         pack.SetClocks(100);

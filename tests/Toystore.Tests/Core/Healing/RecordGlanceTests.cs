@@ -13,7 +13,7 @@ public sealed class RecordGlanceTests
     private static readonly UntidySlots AllLive = new(static _ => false);
 
     [Fact]
-    public void A_glance_says_what_the_container_says_of_whatever_bytes_there_are()
+    public void A_glance_agrees_with_the_decoded_container_for_any_bytes()
     {
         var random = new Random(20_071_015);
         var valid = Enumerable
@@ -46,7 +46,7 @@ public sealed class RecordGlanceTests
     }
 
     [Fact]
-    public void A_context_with_more_entries_than_are_counted_is_for_the_container()
+    public void A_glance_is_inconclusive_beyond_64_context_entries()
     {
         var container = Container.Empty.Put(new Sibling(At(1, 5), new byte[1]), default);
         for (ulong node = 2; node <= 66; node++)

@@ -44,7 +44,7 @@ public sealed class RefillingMovesTests
     }
 
     [Fact]
-    public void The_word_of_all_owners_that_know_nothing_is_enough_only_if_nobody_else_holds_anything()
+    public void Incomplete_owners_finish_a_refill_only_if_no_other_member_has_copies()
     {
         foreach (
             var (held, isEnough) in new (SlotSet? Held, bool IsEnough)[]

@@ -12,7 +12,7 @@ public sealed class RefillingTests
     private static readonly Ring Five = new(Topology.Found(Clusters.Id, Clusters.Of(5), new Quorums(5, 3, 3), []));
 
     [Fact]
-    public void It_knows_again_what_enough_others_knew()
+    public void A_slot_is_refilled_after_merges_from_enough_intact_owners()
     {
         var refilling = Lost(out var others);
         Assert.False(refilling.Merged(others[0], Slot, knew: true, hasStood: true));
@@ -23,7 +23,7 @@ public sealed class RefillingTests
     }
 
     [Fact]
-    public void The_same_other_counts_once()
+    public void Repeated_merges_from_one_owner_count_once()
     {
         var refilling = Lost(out var others);
         for (var time = 0; time < 5; time++)
@@ -33,7 +33,7 @@ public sealed class RefillingTests
     }
 
     [Fact]
-    public void Others_that_do_not_know_count_only_all_together()
+    public void Incomplete_owners_count_only_once_all_owners_are_merged()
     {
         var refilling = Lost(out var others);
         Assert.False(refilling.Merged(others[0], Slot, knew: true, hasStood: true));
@@ -53,7 +53,7 @@ public sealed class RefillingTests
     }
 
     [Fact]
-    public void What_is_lost_anew_has_to_be_merged_anew()
+    public void A_new_loss_restarts_the_refill()
     {
         var refilling = Lost(out var others);
         refilling.Merged(others[0], Slot, knew: true, hasStood: true);
@@ -63,7 +63,7 @@ public sealed class RefillingTests
     }
 
     [Fact]
-    public void Who_owns_nothing_of_the_slot_does_not_count()
+    public void A_merge_from_a_non_owner_does_not_count()
     {
         var ring = new Ring(Topology.Found(Clusters.Id, Clusters.Of(5), new Quorums(3, 2, 2), []));
         var owners = ring.Owners(Slot).ToArray();

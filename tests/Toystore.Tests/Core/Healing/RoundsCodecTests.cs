@@ -132,7 +132,7 @@ public sealed class RoundsCodecTests
     }
 
     [Fact]
-    public void A_message_cut_short_anywhere_is_none()
+    public void A_message_cut_short_anywhere_is_refused()
     {
         foreach (var request in Requests())
         {
@@ -154,7 +154,7 @@ public sealed class RoundsCodecTests
     }
 
     [Fact]
-    public void Damaged_messages_are_none_or_write_as_what_they_read_as()
+    public void Damaged_messages_are_refused_or_round_trip()
     {
         var random = new Random(1);
         var read = 0;

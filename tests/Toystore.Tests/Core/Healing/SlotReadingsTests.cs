@@ -21,7 +21,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void Raising_takes_the_higher_of_each() =>
+    public void Raise_takes_the_maximum_for_each_slot() =>
         ForAny(
             (_, one, first, other, second) =>
             {
@@ -31,7 +31,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void Raising_some_of_a_row_leaves_the_others() =>
+    public void Raise_changes_only_the_given_slots_of_a_row() =>
         ForAny(
             (random, one, plain, _, _) =>
             {
@@ -47,7 +47,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void Lowering_takes_the_lower_of_some() =>
+    public void Lower_takes_the_minimum_for_the_given_slots() =>
         ForAny(
             (random, one, first, other, second) =>
             {
@@ -60,11 +60,11 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void The_lowest_of_two_is_the_lower_of_each() =>
+    public void Lowest_takes_the_minimum_for_each_slot() =>
         ForAny((_, one, first, other, second) => AssertSame(Zip(first, second, Math.Min), SlotReadings.Lowest(one, other)));
 
     [Fact]
-    public void Taking_some_takes_also_that_there_is_none() =>
+    public void Take_copies_the_given_slots_including_empty_ones() =>
         ForAny(
             (random, one, first, other, second) =>
             {
@@ -75,7 +75,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void Within_some_slots_there_are_no_others() =>
+    public void Within_clears_all_other_slots() =>
         ForAny(
             (random, one, plain, _, _) =>
             {
@@ -85,7 +85,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void What_is_above_differs_and_is_not_below() =>
+    public void Above_and_Differing_compare_slot_by_slot() =>
         ForAny(
             (_, one, first, other, second) =>
             {
@@ -117,7 +117,7 @@ public sealed class SlotReadingsTests
         );
 
     [Fact]
-    public void A_copy_does_not_change_with_what_it_was_made_of() =>
+    public void A_copy_is_independent_of_its_original() =>
         ForAny(
             (_, one, first, other, _) =>
             {

@@ -114,7 +114,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void Slots_that_show_nothing_are_passed_over_by_who_wants_values()
+    public void A_search_for_values_skips_slots_without_any()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
         trees.Apply(Write(1, 1) with { Slot = new Slot(5) }); // deleted
@@ -181,7 +181,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void What_is_suspected_is_unreadable_until_a_scan_that_began_later_is_done()
+    public void A_suspect_slot_is_unreadable_until_a_scan_that_began_later_is_done()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
         var before = trees.Begin(Slot);
@@ -322,7 +322,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void Readers_on_other_threads_see_nothing_that_was_never_so()
+    public void Concurrent_readers_see_only_states_that_existed()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
         var (there, gone) = (Write(1, 1), new TreeChange(Slot, Key(1), Version(1, 1), default));

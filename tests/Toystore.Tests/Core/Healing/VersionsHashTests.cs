@@ -36,7 +36,7 @@ public sealed class VersionsHashTests
     }
 
     [Fact]
-    public void A_record_without_versions_is_like_none()
+    public void A_record_without_versions_hashes_like_a_missing_one()
     {
         Assert.True(Container.TryCreate([], VersionVector.Of(At(2, 9)), out var bare));
         Assert.False(bare.IsEmpty);
@@ -62,7 +62,7 @@ public sealed class VersionsHashTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void It_is_as_written_down(int versions)
+    public void The_hash_matches_its_specification(int versions)
     {
         var container = Container.Empty;
         for (var i = 0; i < versions; i++)

@@ -26,7 +26,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void What_a_member_says_of_somebody_who_may_not_be_one_makes_no_ghost_and_is_not_passed_on()
+    public void Gossip_about_a_non_member_is_neither_stored_nor_passed_on()
     {
         var scene = Admitting(3);
         scene.Receive(2, Say.Alive(9), Say.Suspect(8, by: 2), Say.Dead(7, by: 2), Say.Left(6));
@@ -38,7 +38,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void What_was_kept_of_somebody_who_may_no_longer_be_a_member_is_not_restored()
+    public void Saved_state_of_a_former_member_is_not_restored()
     {
         var swim = new Swim(
             Id(1),
@@ -55,7 +55,7 @@ public sealed class AdmissionTests
 
     /// <summary>It is being probed, suspected and told about: all that ends.</summary>
     [Fact]
-    public void Who_may_no_longer_be_a_member_is_forgotten_at_once_alive_suspect_or_dead()
+    public void A_former_member_is_forgotten_at_once_in_any_state()
     {
         var scene = Admitting(4);
         scene.Receive(2, Say.Suspect(3, by: 2), Say.Dead(4, by: 2));
@@ -69,7 +69,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void Who_may_be_a_member_again_is_one_when_it_speaks()
+    public void A_readmitted_member_returns_with_its_next_message()
     {
         var scene = Admitting(2);
         scene.Receive(3, Say.Alive(3));

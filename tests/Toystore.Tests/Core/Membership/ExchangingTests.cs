@@ -9,7 +9,7 @@ public sealed class ExchangingTests
     private static readonly Endpoint Seed = new("seed", 50);
 
     [Fact]
-    public void It_asks_the_seeds_until_one_answers()
+    public void A_node_asks_the_seeds_until_one_answers()
     {
         var scene = new Scene(members: 1, seeds: [Seed, Say.At(1)]);
         scene.Advance(Seconds(30));
@@ -40,7 +40,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void What_the_first_table_says_is_not_told_to_those_who_know_it()
+    public void The_first_table_is_not_gossiped_back_to_the_cluster()
     {
         var scene = new Scene(members: 1, seeds: [Seed]);
         Assert.True(
@@ -52,7 +52,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void Who_is_asked_learns_of_who_asks_and_tells()
+    public void A_node_learns_of_a_member_that_asks_it_and_spreads_the_news()
     {
         var scene = new Scene();
         Assert.True(scene.Asked(9));
@@ -62,7 +62,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void Who_holds_the_same_answers_with_a_digest_only()
+    public void An_equal_table_is_answered_with_a_digest_only()
     {
         var (one, other) = (new Scene(), new Scene());
         Assert.True(one.Merge(one.Seal.Seal(Say.Body(2, Say.Boot, Say.Digest(DigestOf(other)))), 2, asked: null));
@@ -75,7 +75,7 @@ public sealed class ExchangingTests
     [InlineData("incarnation")]
     [InlineData("facts")]
     [InlineData("member")]
-    public void Who_holds_something_else_answers_with_the_table(string what)
+    public void A_different_table_is_answered_with_the_whole_table(string what)
     {
         var (one, other) = (new Scene(), new Scene());
         Assert.True(
@@ -95,7 +95,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void Who_compares_and_knows_more_sends_its_table_after_all()
+    public void A_node_that_compares_and_knows_more_sends_its_table_after_all()
     {
         var scene = new Scene { AnswersPings = true };
         scene.Advance(Seconds(60));
@@ -106,7 +106,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void Who_compares_and_then_holds_the_same_is_done()
+    public void An_exchange_ends_once_the_tables_are_equal()
     {
         var scene = new Scene { AnswersPings = true };
         scene.Advance(Seconds(60));
@@ -145,11 +145,11 @@ public sealed class ExchangingTests
     [InlineData(33, 60)]
     [InlineData(100, 90)]
     [InlineData(1000, 180)]
-    public void The_larger_the_cluster_the_less_often(int members, int seconds) =>
+    public void Larger_clusters_exchange_tables_less_often(int members, int seconds) =>
         Assert.Equal(Seconds(seconds), SwimOptions.Lan.PushPullEvery(members));
 
     [Fact]
-    public void A_death_in_a_table_makes_a_suspect_of_who_is_live_here_so_that_it_can_refute()
+    public void A_death_in_a_table_only_makes_a_live_member_suspect()
     {
         var scene = new Scene();
         scene.Asked(2, Say.Row(3, Say.Boot, MemberState.Dead, by: 4));
@@ -215,7 +215,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void Who_left_is_not_tried_again_but_may_come()
+    public void A_member_that_left_is_not_retried_but_may_return()
     {
         var scene = new Scene(members: 3) { AnswersPings = true };
         scene.Receive(2, Say.Left(3));
@@ -244,7 +244,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void What_was_saved_is_known_after_a_restart_and_asked()
+    public void Saved_members_are_contacted_after_a_restart()
     {
         var before = new Scene(members: 5);
         before.Receive(2, Say.Dead(4, by: 2, Say.Boot + 7));
@@ -272,7 +272,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void What_was_saved_and_is_damaged_is_used_as_far_as_it_can_be_read()
+    public void A_damaged_saved_table_is_used_as_far_as_it_can_be_read()
     {
         var saved = new Scene(members: 9).Swim.Save();
         for (var length = 0; length < saved.Length; length += 13)
@@ -314,7 +314,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void A_member_remembers_only_so_many_that_were_made_up()
+    public void The_member_table_is_bounded()
     {
         var table = new MemberTable(new Random(1));
         for (var i = 1UL; i <= MemberTable.ContactsMax; i++)

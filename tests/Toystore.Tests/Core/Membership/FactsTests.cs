@@ -40,7 +40,7 @@ public sealed class FactsTests
         AnyFacts.Sample(facts => Assert.Equal(facts, FactsCodec.Decode(FactsCodec.Encode(facts))));
 
     [Fact]
-    public void What_a_later_release_adds_is_not_understood_and_does_no_harm() =>
+    public void Fields_from_a_later_release_are_ignored() =>
         AnyFacts.Sample(facts => Assert.Equal(facts, FactsCodec.Decode([.. FactsCodec.Encode(facts), 1, 2, 3])));
 
     [Fact]

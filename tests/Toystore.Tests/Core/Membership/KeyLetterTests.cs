@@ -19,7 +19,7 @@ public sealed class KeyLetterTests
     };
 
     [Fact]
-    public void A_sealed_order_is_read_by_who_has_the_key()
+    public void A_sealed_order_is_encrypted_and_opens_with_its_key()
     {
         var letter = Order.Seal(Seal(Ring(One)), 0);
         Assert.Equal(Order, KeyOrder.Open(Seal(Ring(Two, One)), letter, out var key));
@@ -69,7 +69,7 @@ public sealed class KeyLetterTests
     }
 
     [Fact]
-    public void Noise_is_no_letter()
+    public void Random_bytes_are_refused()
     {
         var random = new Random(1);
         var seal = Seal(KeyRing.Empty);

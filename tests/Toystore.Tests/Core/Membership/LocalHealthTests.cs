@@ -6,7 +6,7 @@ namespace Toystore.Tests.Core.Membership;
 public sealed class LocalHealthTests
 {
     [Fact]
-    public void Helpers_that_say_nothing_make_it_worse_by_one_each()
+    public void Each_silent_helper_worsens_local_health_by_one()
     {
         var scene = new Scene(members: 8);
         scene.Ping();
@@ -15,7 +15,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void A_failure_that_all_helpers_confirm_is_not_ones_own_fault()
+    public void A_failure_that_all_helpers_confirm_does_not_worsen_local_health()
     {
         var scene = new Scene(members: 8);
         var (_, sequence) = scene.Ping();
@@ -31,7 +31,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void A_failure_without_helpers_makes_it_worse_by_one()
+    public void A_failure_without_helpers_worsens_local_health_by_one()
     {
         var scene = new Scene(members: 2);
         scene.Ping();
@@ -40,7 +40,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void An_answer_makes_it_better_by_one()
+    public void An_answer_improves_local_health_by_one()
     {
         var scene = new Scene(members: 2);
         scene.Receive(2, Say.Suspect(1, by: 2));
@@ -52,7 +52,7 @@ public sealed class LocalHealthTests
 
     /// <summary>Trap 9: the paper scales both.</summary>
     [Fact]
-    public void It_stretches_both_the_interval_and_the_time_out_of_the_next_probe()
+    public void Poor_health_stretches_both_the_interval_and_the_time_out_of_the_next_probe()
     {
         var scene = new Scene(members: 8);
         scene.Receive(2, Say.Suspect(1, by: 2));
@@ -69,7 +69,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void It_stays_between_nought_and_its_maximum()
+    public void The_health_score_stays_between_zero_and_its_maximum()
     {
         var health = new LocalHealth(8);
         health.Add(-1);
@@ -79,7 +79,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void Time_in_which_it_did_not_run_counts_for_no_deadline()
+    public void A_process_pause_counts_towards_no_deadline()
     {
         var scene = new Scene(members: 5);
         scene.Receive(2, Say.Suspect(3, by: 2));

@@ -140,7 +140,7 @@ public sealed class NewsTests
     [InlineData(MemberState.Suspect)]
     [InlineData(MemberState.Dead)]
     [InlineData(MemberState.Left)]
-    public void Accused_it_refutes_at_once_to_everybody_and_to_who_said_so(MemberState state)
+    public void An_accused_member_refutes_at_once_to_its_accuser_and_by_gossip(MemberState state)
     {
         var scene = new Scene();
         scene.Receive(
@@ -161,7 +161,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void What_it_has_refuted_already_it_does_not_refute_again()
+    public void An_accusation_is_refuted_only_once()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Suspect(1, by: 2));
@@ -171,7 +171,7 @@ public sealed class NewsTests
 
     /// <summary>Trap 1: a member whose boot number was lost begins below what the others hold.</summary>
     [Fact]
-    public void Who_speaks_while_held_dead_is_told_so_directly()
+    public void A_dead_member_that_sends_a_packet_is_told_of_its_death()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Dead(3, by: 2, Say.Boot * 50));
@@ -182,7 +182,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void And_with_the_ack_if_it_pings_but_otherwise_not_at_every_packet()
+    public void A_dead_member_is_told_with_an_ack_but_not_after_every_packet()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Dead(3, by: 2));
@@ -195,7 +195,7 @@ public sealed class NewsTests
 
     /// <summary>Trap 1, the other side: it hears of a death in an incarnation far above its own, and goes above that.</summary>
     [Fact]
-    public void A_member_that_begins_too_low_leaps_above_what_is_held_against_it()
+    public void A_member_raises_its_incarnation_above_an_accusation_from_a_later_boot()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Dead(1, by: 2, Say.Boot * 50));
@@ -260,7 +260,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void Who_hears_another_speak_in_its_name_reports_it_and_speaks_up_but_not_without_end()
+    public void A_member_reports_an_impostor_and_limits_its_refutations()
     {
         var scene = new Scene();
         for (var i = 1UL; i <= 20; i++)

@@ -16,7 +16,7 @@ public sealed class PacketSealTests
     [InlineData(16)]
     [InlineData(24)]
     [InlineData(32)]
-    public void What_was_sealed_with_a_key_is_opened_with_it(int bytes)
+    public void A_sealed_packet_opens_with_its_key(int bytes)
     {
         Assert.True(ClusterKey.TryCreate(Enumerable.Repeat((byte)7, bytes).ToArray(), out var key));
         var seal = Seal(Ring(key!));

@@ -22,7 +22,7 @@ public sealed class PausedMemberTests
     [InlineData(10, 1, 2)]
     [InlineData(10, 1, 3)]
     [InlineData(20, 1, 2)]
-    public void Each_member_holds_it_dead_when_the_suspicion_ends_to_the_formula(int members, int alpha, int beta) =>
+    public void A_paused_member_is_declared_dead_when_the_formula_says(int members, int alpha, int beta) =>
         Assert.NotEqual(0, Enumerable.Range(1, 12).Sum(seed => Witnesses((ulong)seed, members, alpha, beta)));
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class PausedMemberTests
     [InlineData(2, 5, 20, false)]
     [InlineData(3, 10, 4, true)]
     [InlineData(4, 3, 20, false)]
-    public void It_refutes_under_a_higher_incarnation_and_is_alive_for_everybody_and_holds_nobody_dead(
+    public void A_resumed_member_refutes_its_death_and_declares_nobody_dead(
         ulong seed,
         int members,
         int alpha,

@@ -96,7 +96,7 @@ public sealed class ProbingTests
     }
 
     [Fact]
-    public void Who_does_not_answer_is_suspected_at_the_end_of_the_period()
+    public void A_member_that_does_not_answer_is_suspected_at_the_end_of_the_period()
     {
         var scene = new Scene();
         var (target, _) = scene.Ping();
@@ -274,7 +274,7 @@ public sealed class ProbingTests
     }
 
     [Fact]
-    public void Alone_it_pings_nobody_and_waits_for_nothing()
+    public void A_lone_member_pings_nobody_and_waits_for_nothing()
     {
         var scene = new Scene(members: 1);
         scene.Advance(Seconds(60));

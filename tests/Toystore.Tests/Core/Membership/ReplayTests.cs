@@ -15,7 +15,7 @@ public sealed class ReplayTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void What_was_recorded_and_is_played_again_later_changes_nothing(int seed)
+    public void Replayed_packets_change_nothing(int seed)
     {
         var world = new SwimWorld((ulong)seed, SwimOptions.Lan, isOpen: false);
         var recorded = new List<(int To, Endpoint From, byte[] Bytes, bool IsTable)>();

@@ -37,7 +37,7 @@ public sealed class StandingTests
     public void Joining_is_idempotent() => Any.Sample(a => a.Join(a) == a);
 
     [Fact]
-    public void One_overrides_the_other_exactly_if_the_join_is_another() =>
+    public void A_standing_overrides_another_exactly_if_joining_changes_it() =>
         Gen.Select(Any, Any).Sample((a, b) => a.Overrides(b) == (b.Join(a) != b));
 
     [Theory] // SWIM §4.2, with death of one incarnation only
@@ -51,7 +51,7 @@ public sealed class StandingTests
     [InlineData(MemberState.Dead, 1, MemberState.Alive, 2, false)]
     [InlineData(MemberState.Alive, 2, MemberState.Dead, 1, true)]
     [InlineData(MemberState.Alive, 1, MemberState.Dead, 1, false)]
-    public void The_rules_of_precedence(MemberState said, ulong saidOf, MemberState held, ulong heldOf, bool overrides) =>
+    public void Incarnation_and_state_decide_which_standing_overrides(MemberState said, ulong saidOf, MemberState held, ulong heldOf, bool overrides) =>
         Assert.Equal(overrides, new Standing(new Incarnation(saidOf), said).Overrides(new Standing(new Incarnation(heldOf), held)));
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class StandingTests
             );
 
     [Fact]
-    public void What_is_held_only_grows() =>
+    public void The_standing_of_a_member_never_goes_backwards() =>
         AnyNews
             .Array[1, 20]
             .Sample(

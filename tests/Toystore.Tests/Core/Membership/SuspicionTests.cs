@@ -43,7 +43,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void With_three_confirmations_it_has_the_shortest()
+    public void With_three_confirmations_a_suspect_has_the_shortest_time()
     {
         var scene = new Scene(members: 10) { AnswersPings = true };
         scene.Receive(2, Say.Suspect(3, by: 2));

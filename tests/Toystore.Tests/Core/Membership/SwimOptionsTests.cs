@@ -20,7 +20,7 @@ public sealed class SwimOptionsTests
         );
 
     [Fact]
-    public void What_is_out_of_range_is_named()
+    public void An_option_out_of_range_is_named()
     {
         Assert.Equal(
             ["Helpers is 9; it must be 0 to 8.", "PushPullInterval is 4000 s; it must be 1 s to 3600 s."],

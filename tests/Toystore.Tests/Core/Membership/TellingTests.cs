@@ -12,10 +12,10 @@ public sealed class TellingTests
     [InlineData(99, 8)]
     [InlineData(100, 12)]
     [InlineData(1000, 16)]
-    public void How_often_a_rumour_is_told(int members, int times) => Assert.Equal(times, SwimOptions.Lan.TellMax(members));
+    public void The_retransmit_limit_grows_with_the_cluster(int members, int times) => Assert.Equal(times, SwimOptions.Lan.TellMax(members));
 
     [Fact]
-    public void A_rumour_is_told_so_often_and_then_no_longer()
+    public void A_rumour_stops_at_its_retransmit_limit()
     {
         var scene = new Scene(members: 20) { AnswersPings = true };
         scene.Receive(2, Say.Suspect(3, by: 2, Say.Boot));

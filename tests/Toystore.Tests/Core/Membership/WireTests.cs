@@ -44,7 +44,7 @@ public sealed class WireTests
     [InlineData("FF00")]
     [InlineData("FFFFFFFFFFFFFFFFFF02")] // 65 bits
     [InlineData("FFFFFFFFFFFFFFFFFF8001")]
-    public void What_is_no_number_or_one_written_too_long_is_refused(string hex)
+    public void An_invalid_or_overlong_number_is_refused(string hex)
     {
         var reader = new ByteReader(Convert.FromHexString(hex));
         Assert.Equal((0UL, true), (reader.Number(), reader.HasFailed));

@@ -58,7 +58,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(10)]
     [InlineData(50)]
-    public void Who_joins_takes_one_copy_of_each_slot_that_changes(int count)
+    public void A_joining_member_takes_one_copy_of_each_slot_that_changes(int count)
     {
         var before = Allocator.Allocate(Clusters.Of(count), 3);
         var after = Allocator.Allocate(Clusters.Of(count + 1), 3, before);
@@ -76,7 +76,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
     [InlineData(4)]
     [InlineData(10)]
     [InlineData(50)]
-    public void Only_the_slots_of_who_leaves_change_owners(int count)
+    public void Only_the_slots_of_a_leaving_member_change_owners(int count)
     {
         var before = Allocator.Allocate(Clusters.Of(count), 3);
         var after = Allocator.Allocate(Clusters.Of(count - 1), 3, before);

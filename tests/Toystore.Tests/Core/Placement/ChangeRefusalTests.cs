@@ -46,17 +46,17 @@ public sealed class ChangeRefusalTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void What_cannot_be_says_why(TopologyChange change, string reason) => Assert.Equal(reason, Four.Refusal(change));
+    public void An_impossible_change_is_refused_with_its_reason(TopologyChange change, string reason) => Assert.Equal(reason, Four.Refusal(change));
 
     [Fact]
-    public void Everything_that_is_against_a_change_is_said() =>
+    public void A_refusal_lists_all_its_reasons() =>
         Assert.Equal(
             "n8 is not a member; the members are n1 n2 n3 n4. n9 is not a member; the members are n1 n2 n3 n4.",
             Four.Refusal(new TopologyChange.Leave(Moving.Id(8)), new TopologyChange.Reweigh(Moving.Id(9), 2))
         );
 
     [Fact]
-    public void One_is_not_replaced_by_two() =>
+    public void One_member_cannot_be_replaced_by_two() =>
         Assert.Equal(
             "n1 cannot be replaced by both n8 and n9.",
             Four.Refusal(
@@ -119,7 +119,7 @@ public sealed class ChangeRefusalTests
         );
 
     [Fact]
-    public void Who_is_leaving_does_not_count_as_a_member_left() =>
+    public void A_leaving_member_does_not_count_as_remaining() =>
         Assert.StartsWith(
             "That would leave 2 members",
             Four.After(new TopologyChange.Leave(Moving.Id(1))).Refusal(new TopologyChange.Leave(Moving.Id(2))),
@@ -157,7 +157,7 @@ public sealed class ChangeRefusalTests
         );
 
     [Fact]
-    public void More_copies_may_need_more_in_one_zone() =>
+    public void A_cluster_below_N_members_may_grow_within_one_zone() =>
         Assert.Equal(2, Clusters.Topology(Clusters.Of(1)).After(new TopologyChange.Join(Clusters.Member(2, "z1"))).Members.Length);
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed class ChangeRefusalTests
     }
 
     [Fact]
-    public void Who_alone_has_slots_is_never_removed()
+    public void The_sole_owner_of_a_slot_is_never_removed()
     {
         var single = Topology.Found(Clusters.Id, Clusters.Of(3), new Quorums(1, 1, 1), []);
         Assert.Matches(
@@ -213,7 +213,7 @@ public sealed class ChangeRefusalTests
     }
 
     [Fact]
-    public void Who_would_have_been_alone_with_slots_that_it_does_not_know_yet_may_be_removed()
+    public void A_future_sole_owner_can_be_removed_until_it_answers_reads()
     {
         var single = Topology
             .Found(Clusters.Id, Clusters.Of(3), new Quorums(1, 1, 1), [])
@@ -238,7 +238,7 @@ public sealed class ChangeRefusalTests
     }
 
     [Fact]
-    public void With_R_1_only_who_certainly_runs_no_more_is_removed()
+    public void With_R_1_only_a_stopped_member_is_removed()
     {
         var topology = Topology.Found(Clusters.Id, Clusters.Of(4), new Quorums(3, 1, 3), []);
         Assert.Equal(

@@ -17,7 +17,7 @@ public sealed class MovePlanTests
     }
 
     [Fact]
-    public void Who_joins_gains_its_share_from_the_others()
+    public void A_joining_member_gains_its_share_from_the_others()
     {
         var plan = MovePlan.Of(Four, Four.After(new TopologyChange.Join(Moving.Newcomer(5))));
         Assert.Equal((9830, 9830, 9830), (plan.Slots, plan.Moved, plan.LeastPossible));
@@ -43,7 +43,7 @@ public sealed class MovePlanTests
     public void Bytes_of_fewer_slots_are_refused() => Assert.Throws<ArgumentException>(() => MovePlan.Of(Four, Four, new long[3]));
 
     [Fact]
-    public void Slots_of_who_was_removed_have_a_copy_less_until_they_have_moved()
+    public void Slots_of_a_removed_member_have_a_copy_less_until_they_have_moved()
     {
         var next = Four.After(new TopologyChange.Remove(Moving.Id(1)));
         var plan = MovePlan.Of(Four, next);

@@ -117,7 +117,7 @@ public sealed class MovingRingTests
     }
 
     [Fact]
-    public void Who_was_removed_is_an_owner_to_be_counted_but_no_member_and_stands_in_for_nobody()
+    public void A_removed_owner_counts_in_quorum_sizes_but_is_no_member_or_stand_in()
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(5, 2)).After(new TopologyChange.Remove(Moving.Id(2))));
         var slot = Clusters.Slots().First(slot => ring.IsOwner(slot, Moving.Id(2)));

@@ -11,7 +11,7 @@ public sealed class PreferenceListTests
     [InlineData(5, 1)]
     [InlineData(13, 4)]
     [InlineData(20, 20)]
-    public void It_begins_with_the_owners_and_has_everyone_once(int members, int zones)
+    public void The_list_begins_with_the_owners_and_has_everyone_once(int members, int zones)
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(members, zones, weighted: true)));
         foreach (var slot in Clusters.Slots().Where(slot => slot.Index % 16 == 0))
@@ -24,7 +24,7 @@ public sealed class PreferenceListTests
     }
 
     [Fact]
-    public void It_is_the_same_on_every_node()
+    public void The_list_is_the_same_on_every_node()
     {
         var one = new Ring(Clusters.Topology(Clusters.Of(30, 3)));
         Assert.True(TopologyCodec.TryDecode(TopologyCodec.Encode(one.Topology), out var received));
@@ -33,7 +33,7 @@ public sealed class PreferenceListTests
     }
 
     [Fact]
-    public void It_knows_which_are_owners()
+    public void The_list_tells_owners_from_stand_ins()
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(5)));
         var claims = new List<bool>();
@@ -73,7 +73,7 @@ public sealed class PreferenceListTests
     }
 
     [Fact]
-    public void Who_stands_in_second_is_not_always_the_same_either()
+    public void The_second_stand_in_varies_too()
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(31)));
         var first = new NodeId(4);
@@ -98,7 +98,7 @@ public sealed class PreferenceListTests
     }
 
     [Fact]
-    public void Walking_through_it_allocates_nothing()
+    public void Enumerating_the_list_allocates_nothing()
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(20, 4)));
         var sum = 0UL;

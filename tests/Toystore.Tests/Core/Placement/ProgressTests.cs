@@ -11,7 +11,7 @@ public sealed class ProgressTests
     private static readonly Topology StageTwo = StageOne.Step(StageOne.AllDone())!;
 
     [Fact]
-    public void Moves_begin_without_anybody_saying_anything()
+    public void Moves_begin_without_any_reports()
     {
         Assert.Equal((9830, 0), (StageOne.SlotsIn(MoveStage.ReadOld).Length, StageOne.PendingCount));
         Assert.All(StageOne.SlotsIn(MoveStage.ReadOld), slot =>
@@ -23,14 +23,14 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Nothing_happens_while_nobody_says_anything()
+    public void Moves_do_not_advance_without_reports()
     {
         Assert.Null(StageOne.Step(StageOne.Nothing()));
         Assert.Null(StageTwo.Step(StageTwo.Nothing()));
     }
 
     [Fact]
-    public void No_more_slots_move_than_may_in_all() =>
+    public void The_total_number_of_moving_slots_is_limited() =>
         Assert.Equal(100, Joining.Step(Joining.Nothing(), new MoveLimits(1000, 100))!.MovingCount);
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Who_is_removed_has_no_limit_to_what_it_loses()
+    public void Moves_away_from_a_removed_member_are_not_limited()
     {
         var next = Clusters.Topology(Clusters.Of(6)).After(new TopologyChange.Remove(Moving.Id(6)));
         Assert.InRange(next.Step(next.Nothing(), new MoveLimits(50, Slot.Count))!.MovingCount, 200, 250);
@@ -80,7 +80,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void No_move_begins_towards_who_is_away()
+    public void No_move_begins_towards_an_unreachable_member()
     {
         var next = Clusters.Topology(Clusters.Of(6)).After(new TopologyChange.Remove(Moving.Id(6)));
         next = next.Step(next.Nothing() with { Away = new HashSet<NodeId> { Moving.Id(1) } })!;
@@ -98,18 +98,18 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void What_others_than_the_gaining_owner_know_does_not_matter() =>
+    public void Only_the_report_of_the_gaining_owner_counts() =>
         Assert.Null(StageOne.Step(StageOne.Nothing() with { Knowing = Known(1, [.. Clusters.Slots()]) }));
 
     [Fact]
-    public void What_was_said_before_the_slot_changed_does_not_count()
+    public void A_report_from_before_the_slot_changed_does_not_count()
     {
         var facts = StageOne.AllDone() with { AsOf = Joining.Epoch, Acknowledged = new Dictionary<NodeId, ulong>() };
         Assert.Null(StageOne.Step(facts));
     }
 
     [Fact]
-    public void What_was_said_before_other_slots_changed_counts()
+    public void A_report_from_before_other_slots_changed_counts()
     {
         var first = Joining.Step(Joining.Nothing(), new MoveLimits(10, 10))!;
         var second = first.Step(first.Nothing(), new MoveLimits(20, 20))!;
@@ -117,7 +117,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void What_was_said_in_another_lineage_does_not_count()
+    public void A_report_from_another_lineage_does_not_count()
     {
         Assert.Null(StageOne.Forced(77).Advance(StageOne.AllDone(), Moving.NoLimits));
         Assert.Null(StageTwo.Forced(77).Advance(StageTwo.AllDone(), Moving.NoLimits));
@@ -126,7 +126,7 @@ public sealed class ProgressTests
     [Theory] // N = 3, R = 2: two old owners
     [InlineData(1, false)]
     [InlineData(2, true)]
-    public void A_slot_is_settled_when_as_many_old_owners_as_every_read_asks_one_of_have_acknowledged_stage_2(int heard, bool isSettled)
+    public void A_slot_settles_once_enough_old_owners_to_meet_every_read_acknowledge_stage_2(int heard, bool isSettled)
     {
         var slot = StageTwo.SlotsIn(MoveStage.ReadNew)[0];
         var next = StageTwo.Step(
@@ -139,7 +139,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Who_has_acknowledged_only_stage_1_has_not_heard_of_stage_2() =>
+    public void Acknowledging_stage_1_does_not_count_for_stage_2() =>
         Assert.Null(
             StageTwo.Step(
                 StageTwo.Nothing() with
@@ -150,7 +150,7 @@ public sealed class ProgressTests
         );
 
     [Fact]
-    public void Who_was_removed_counts_as_one_that_has_heard_only_if_it_certainly_runs_no_more()
+    public void A_removed_member_counts_as_acknowledging_only_if_it_is_stopped()
     {
         Assert.Equal((true, false), (IsSettledBy(ChangeConsent.StoppedForGood), IsSettledBy(ChangeConsent.None)));
 
@@ -211,7 +211,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Who_has_left_drops_out_when_it_says_that_it_has_nothing_left()
+    public void A_leaving_member_drops_out_once_it_reports_no_data()
     {
         var next = Clusters.Topology(Clusters.Of(4)).After(new TopologyChange.Leave(Moving.Id(4)));
         var nobody = new HashSet<NodeId>();
@@ -240,7 +240,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Who_still_owns_something_does_not_drop_out()
+    public void A_leaving_member_that_still_owns_slots_does_not_drop_out()
     {
         var next = Clusters.Topology(Clusters.Of(4)).After(new TopologyChange.Leave(Moving.Id(4)));
         next = next.Step(next.Nothing() with { Emptied = new HashSet<NodeId> { Moving.Id(4) } })!;

@@ -21,7 +21,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_joins_is_a_member_at_once_and_owns_nothing_yet()
+    public void A_joining_node_is_a_member_at_once_and_owns_nothing_yet()
     {
         var next = Four.After(new TopologyChange.Join(Moving.Newcomer(5)));
         Assert.Equal((5, 2UL, MemberPhase.Present), (next.Members.Length, next.SinceOf(Moving.Id(5)), next.Member(Moving.Id(5))!.Phase));
@@ -37,7 +37,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_leaves_stays_an_owner_until_others_have_its_slots()
+    public void A_leaving_member_stays_an_owner_until_others_have_its_slots()
     {
         var next = Four.After(new TopologyChange.Leave(Moving.Id(2)));
         Assert.Equal((MemberPhase.Leaving, 2UL), (next.Member(Moving.Id(2))!.Phase, next.SinceOf(Moving.Id(2))));
@@ -46,7 +46,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_leaves_and_stays_after_all_keeps_what_it_has()
+    public void A_member_that_cancels_its_leave_keeps_its_slots()
     {
         var next = Four.After(new TopologyChange.Leave(Moving.Id(2))).After(new TopologyChange.Stay(Moving.Id(2)));
         Assert.True(next.IsSettled);
@@ -54,7 +54,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Moves_away_from_who_stays_after_all_are_called_off_but_for_those_in_stage_2()
+    public void Cancelling_a_leave_calls_off_its_moves_except_those_in_stage_2()
     {
         var leaving = Four.After(new TopologyChange.Leave(Moving.Id(2)));
         leaving = leaving.Step(leaving.AllDone(), new MoveLimits(60, 60))!;
@@ -67,7 +67,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Owners_go_on_naming_who_was_removed_until_their_slots_have_moved()
+    public void A_removed_member_stays_in_owner_lists_until_their_slots_have_moved()
     {
         var next = Clusters.Topology(Clusters.Of(5)).After(new TopologyChange.Remove(Moving.Id(2)));
         Assert.Null(next.Member(Moving.Id(2)));
@@ -80,7 +80,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_replaces_another_takes_exactly_its_places()
+    public void A_replacement_takes_exactly_the_slots_of_the_old_member()
     {
         var next = Four.After(new TopologyChange.Replace(Moving.Id(2), Moving.Newcomer(9), IsLost: false)).Finish();
         Assert.All(Clusters.Slots(), slot =>
@@ -102,7 +102,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_replaces_a_lost_one_takes_its_places_too()
+    public void The_replacement_of_a_lost_member_takes_its_slots()
     {
         var next = Four.After(new TopologyChange.Replace(Moving.Id(2), Moving.Newcomer(9), IsLost: true));
         Assert.Equal(MemberExit.Removed, next.FormerMember(Moving.Id(2))!.Value.Exit);
@@ -178,7 +178,7 @@ public sealed class TopologyChangeTests
 
     [Theory]
     [MemberData(nameof(Done))]
-    public void What_is_in_already_changes_nothing(TopologyChange change)
+    public void Repeating_a_change_has_no_effect(TopologyChange change)
     {
         var topology = Clusters
             .Topology([.. Clusters.Of(4).Select(member => member with { Zone = "z1" }), Clusters.Member(5, "z1")])
@@ -190,14 +190,14 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void What_is_in_already_is_passed_over_among_others()
+    public void A_change_that_is_already_applied_is_skipped_among_others()
     {
         var next = Four.After(new TopologyChange.Join(Moving.Newcomer(4)), new TopologyChange.Join(Moving.Newcomer(5)));
         Assert.Equal(5, next.Members.Length);
     }
 
     [Fact]
-    public void A_change_while_slots_move_thinks_over_only_what_has_not_begun()
+    public void A_change_during_a_move_replans_only_slots_that_have_not_begun()
     {
         var next = Four.After(new TopologyChange.Join(Moving.Newcomer(5)));
         next = next.Step(next.AllDone(), new MoveLimits(200, 200))!;
@@ -241,7 +241,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Who_gains_goes_on_being_wanted_where_one_that_was_to_stay_is_removed()
+    public void A_gaining_owner_stays_in_the_goal_when_a_staying_owner_is_removed()
     {
         var next = Clusters.Topology(Clusters.Of(6)).After(new TopologyChange.Join(Moving.Newcomer(7)));
         next = next.Step(next.AllDone())!;

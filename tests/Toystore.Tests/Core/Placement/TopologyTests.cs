@@ -69,7 +69,7 @@ public sealed class TopologyTests
         Assert.Empty(Topology.Problems(Clusters.Id, Clusters.Of(3), new Quorums(3, 1, 1), []));
 
     [Fact]
-    public void What_cannot_be_founded_says_why()
+    public void Invalid_founding_options_are_refused_with_the_reason()
     {
         var failure = Assert.Throws<ArgumentException>(() => Topology.Found(Clusters.Id, [], new Quorums(0, 2, 2), []));
         Assert.Equal("N is 0; it must be 1 to 16. A cluster has 1 to 4096 members; this one has 0.", failure.Message);

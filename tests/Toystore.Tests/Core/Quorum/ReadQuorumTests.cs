@@ -76,7 +76,7 @@ public sealed class ReadQuorumTests
     [InlineData(5, 3, "0=a 1#a 2? 3! 4#a", ReadState.Agreed, "a")]
     [InlineData(5, 3, "0=c 1#c 2=a 3=b 4!", ReadState.NeedsContainers, "cb")]
     [InlineData(5, 3, "0=c 1=c 2=a 3=b 4?d", ReadState.NeedsRepair, "cb")]
-    public void A_read_stands_where_its_answers_put_it_in_every_order(int owners, int needed, string script, ReadState state, string merged)
+    public void The_state_of_a_read_does_not_depend_on_the_order_of_answers(int owners, int needed, string script, ReadState state, string merged)
     {
         foreach (var order in Orders(script.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
         {
@@ -108,7 +108,7 @@ public sealed class ReadQuorumTests
     [InlineData(1, 1, "0! 1! 2! 3+d", ReadState.Agreed, "d")]
     [InlineData(1, 1, "0! 1! 2! 3+-", ReadState.Hopeless, "-")]
     [InlineData(1, 1, "0?a 1! 2! 3+b", ReadState.Agreed, "ab")]
-    public void What_a_stand_in_has_is_an_answer_and_that_it_has_nothing_is_none(
+    public void A_stand_in_counts_as_an_answer_only_if_it_has_the_key(
         int needed,
         int standIns,
         string script,
@@ -126,7 +126,7 @@ public sealed class ReadQuorumTests
     }
 
     [Fact]
-    public void A_stand_in_restores_nobody()
+    public void A_stand_in_does_not_count_towards_restoring_a_lost_record()
     {
         var quorum = Fold(3, 2, "0=a 1?- 2! 3+a".Split(' '), standIns: 1);
         Assert.False(quorum.CanRestore);
@@ -191,11 +191,11 @@ public sealed class ReadQuorumTests
     [InlineData(3, 0)]
     [InlineData(3, 4)]
     [InlineData(17, 9)]
-    public void A_quorum_that_cannot_be_is_a_bug(int owners, int needed) =>
+    public void An_impossible_quorum_throws(int owners, int needed) =>
         Assert.Throws<InvariantException>(() => new ReadQuorum(owners, needed));
 
     [Fact]
-    public void An_answer_from_no_owner_is_a_bug()
+    public void An_answer_from_a_non_owner_throws()
     {
         var quorum = new ReadQuorum(3, 2);
         Assert.Throws<InvariantException>(() => quorum.AddDigest(3, 0));

@@ -37,7 +37,7 @@ public sealed class WriteQuorumTests
     [InlineData(5, 3, "rrr--", WriteState.Pending)]
     [InlineData(5, 3, "rrrrr", WriteState.NotDone)]
     [InlineData(5, 3, "rrrrl", WriteState.Unknown)]
-    public void A_write_stands_where_its_answers_put_it(int owners, int needed, string heard, WriteState state)
+    public void The_state_of_a_write_follows_from_its_answers_in_either_order(int owners, int needed, string heard, WriteState state)
     {
         var forwards = new WriteQuorum(owners, needed);
         var backwards = new WriteQuorum(owners, needed);
@@ -165,7 +165,7 @@ public sealed class WriteQuorumTests
     [InlineData("ooogg", 2, 1, "ss---", WriteState.Pending)]
     [InlineData("ooogg", 2, 1, "ss-s-", WriteState.Done)]
     [InlineData("ooogg", 2, 1, "ss-rr", WriteState.Unknown)]
-    public void While_a_slot_moves_a_write_needs_enough_of_those_it_has_and_of_those_it_is_to_have(
+    public void A_write_to_a_moving_slot_needs_quorums_of_old_and_new_owners(
         string sets,
         int needed,
         int neededOfGaining,
@@ -266,7 +266,7 @@ public sealed class WriteQuorumTests
             );
 
     [Fact]
-    public void What_was_reported_final_is_never_taken_back() =>
+    public void A_final_state_never_changes() =>
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 5], Gen.Select(Gen.Int[0, 4], Gen.Char["srlu"]).Array[0, 12])
             .Sample(
                 (n, w, answers) =>
@@ -293,11 +293,11 @@ public sealed class WriteQuorumTests
     [InlineData(3, 0)]
     [InlineData(3, 4)]
     [InlineData(17, 9)]
-    public void A_quorum_that_cannot_be_is_a_bug(int owners, int needed) =>
+    public void An_impossible_quorum_throws(int owners, int needed) =>
         Assert.Throws<InvariantException>(() => new WriteQuorum(owners, needed));
 
     [Fact]
-    public void An_answer_from_no_owner_is_a_bug()
+    public void An_answer_from_a_non_owner_throws()
     {
         var quorum = new WriteQuorum(3, 2);
         Assert.Throws<InvariantException>(() => quorum.AddStored(3));

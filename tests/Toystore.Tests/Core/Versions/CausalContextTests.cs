@@ -33,7 +33,7 @@ public sealed class CausalContextTests
         );
 
     [Fact]
-    public void A_token_of_the_same_key_that_has_seen_nothing_can_be_made_of_any() =>
+    public void Any_token_can_be_turned_into_an_empty_one_for_its_key() =>
         Vectors.Sample(
             seen =>
                 CausalContext.TryParse(CausalContext.Unseen(new CausalContext(Slot, seen).ToToken(Here)), Here, Slot, out var parsed, out _)
@@ -45,7 +45,7 @@ public sealed class CausalContextTests
     [InlineData("")]
     [InlineData("AQIr")]
     [InlineData("no token at all")]
-    public void Of_anything_else_no_token_is_made(string text) => Assert.Null(CausalContext.Unseen(text));
+    public void An_invalid_token_cannot_be_turned_into_an_empty_one(string text) => Assert.Null(CausalContext.Unseen(text));
 
     [Fact]
     public void Every_change_of_one_character_is_refused() =>

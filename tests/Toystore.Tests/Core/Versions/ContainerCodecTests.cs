@@ -12,7 +12,7 @@ public sealed class ContainerCodecTests
         .Select((steps, pick, seed) => Furnish(new Causality(steps).At(pick).Container, new Random(seed)));
 
     [Fact]
-    public void What_is_written_reads_back_the_same() =>
+    public void A_container_round_trips() =>
         Containers.Sample(
             container =>
             {
@@ -26,7 +26,7 @@ public sealed class ContainerCodecTests
         );
 
     [Fact]
-    public void What_is_read_without_values_has_seen_the_same_and_holds_no_bytes() =>
+    public void A_container_read_without_values_keeps_its_context() =>
         Containers.Sample(
             container =>
             {
@@ -71,7 +71,7 @@ public sealed class ContainerCodecTests
         );
 
     [Fact]
-    public void Nothing_takes_three_bytes_and_reads_back_as_the_one_empty_container()
+    public void The_empty_container_takes_three_bytes_and_reads_back_as_the_singleton()
     {
         Assert.Equal([1, 0, 0], Encode(Container.Empty));
         Assert.True(ContainerCodec.TryRead(new byte[] { 1, 0, 0 }, out var read, out _));
@@ -126,7 +126,7 @@ public sealed class ContainerCodecTests
     [InlineData(One + "01" + "00" + "0500000000000000" + "000201ff00", "a content type that is not UTF-8")]
     [InlineData(One + "02" + "00" + "0500000000000000" + "000000" + "00" + "0500000000000000" + "000000", "one dot twice")]
     [InlineData(One + "02" + "00" + "0500000000000000" + "000000" + "00" + "0400000000000000" + "000000", "siblings out of order")]
-    public void What_would_not_have_been_written_is_refused(string hex, string why)
+    public void A_noncanonical_encoding_is_refused(string hex, string why)
     {
         Assert.False(ContainerCodec.TryRead(Convert.FromHexString(hex), out _, out var consumed), why);
         Assert.Equal(0, consumed);

@@ -72,7 +72,7 @@ public sealed class ContainerTests
     }
 
     [Fact]
-    public void Nothing_is_neither_a_value_nor_a_tombstone() =>
+    public void The_empty_container_is_neither_a_value_nor_a_tombstone() =>
         Assert.True(Container.Empty is { IsEmpty: true, IsTombstone: false, LastWrite: null, Digest: 0 });
 
     [Fact]

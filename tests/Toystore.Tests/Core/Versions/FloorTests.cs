@@ -18,7 +18,7 @@ public sealed class FloorTests
     }
 
     [Fact]
-    public void What_lives_below_the_floor_lives_on()
+    public void A_live_value_survives_below_the_floor()
     {
         var one = Put(Container.Empty, Value(5, "x")).Under(At(9));
         Assert.Equal("x", Show(one));
@@ -37,7 +37,7 @@ public sealed class FloorTests
     }
 
     [Fact]
-    public void What_was_swept_at_one_owner_goes_at_the_others_with_a_merge()
+    public void A_merge_spreads_a_sweep_to_other_owners()
     {
         var deleted = Put(Put(Container.Empty, Value(5, "x")), Tombstone(7));
         Assert.True(deleted.Merge(deleted.Under(At(7)).Swept(Now, lastWriteWins: false)).IsEmpty);
@@ -71,7 +71,7 @@ public sealed class FloorTests
     }
 
     [Fact]
-    public void Who_read_above_a_floor_replaces_what_lies_below_it_elsewhere()
+    public void A_context_with_a_floor_replaces_versions_below_it_at_other_owners()
     {
         var behind = Put(Container.Empty, Value(5, "x"));
         var ahead = Put(behind, Value(12, "y")).Under(At(10));
@@ -103,7 +103,7 @@ public sealed class FloorTests
     }
 
     [Fact]
-    public void What_is_above_the_floor_is_not_swept()
+    public void Versions_above_the_floor_are_not_swept()
     {
         var lost = Container.Empty.Put(Value(5, "x"), default).Put(Value(12, "y"), default);
         Assert.Same(lost, lost.Swept(Now, lastWriteWins: true));

@@ -60,7 +60,7 @@ public sealed class HybridClockTests
     }
 
     [Fact]
-    public void What_was_observed_comes_before_what_is_minted()
+    public void A_new_dot_is_later_than_observed_ones()
     {
         var clock = new HybridClock(Actor, default, Skew);
         var elsewhere = HybridTime.At(new UnixTime(1400)).Next;
@@ -89,7 +89,7 @@ public sealed class HybridClockTests
     }
 
     [Fact]
-    public void Observing_an_empty_vector_is_nothing() =>
+    public void Observing_an_empty_vector_has_no_effect() =>
         Assert.True(new HybridClock(Actor, default, Skew).TryObserve(default(VersionVector), new UnixTime(1000)));
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class PlainContainerTests
         );
 
     [Fact]
-    public void A_write_that_replaces_the_value_gives_the_same() =>
+    public void A_write_that_replaces_the_value_matches_the_full_container() =>
         Gen.Select(
                 Containers,
                 Floors,
@@ -96,7 +96,7 @@ public sealed class PlainContainerTests
             );
 
     [Fact]
-    public void A_merge_gives_the_same_and_is_declined_only_if_the_new_version_does_not_replace_the_old() =>
+    public void A_merge_matches_the_full_container_and_is_declined_only_if_the_new_version_does_not_replace_the_old() =>
         Gen.Select(Containers, Containers, Gen.Bool, Dots)
             .Sample(
                 (held, other, follows, dot) =>

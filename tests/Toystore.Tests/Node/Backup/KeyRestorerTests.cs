@@ -273,7 +273,7 @@ public sealed class KeyRestorerTests
         });
 
     [Fact]
-    public void A_collection_is_replaced_although_its_first_owner_has_missed_the_delete() => TestCluster.Run(Three, async cluster =>
+    public void A_collection_is_replaced_although_its_leader_has_missed_the_delete() => TestCluster.Run(Three, async cluster =>
         {
             var owners = cluster.OwnersOf(Cart);
             await cluster.AskAsync(0, "sadd cart now");

@@ -179,7 +179,7 @@ public sealed class RestoreRunTests
         });
 
     [Fact]
-    public void What_has_expired_is_counted_or_lives_again() =>
+    public void Expired_keys_are_counted_or_given_a_new_expiry() =>
         BackupWorld.Run(async world =>
         {
             var soon = world.Cluster.Time.GetUtcNow().AddSeconds(5);

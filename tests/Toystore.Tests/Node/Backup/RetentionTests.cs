@@ -48,7 +48,7 @@ public sealed class RetentionTests
     [InlineData("0d:all")]
     [InlineData("24:all")]
     [InlineData("1d:all,1y:yearly")]
-    public void Anything_else_is_no_rule(string text) => Assert.Null(KeepRule.Read(text));
+    public void An_invalid_rule_is_refused(string text) => Assert.Null(KeepRule.Read(text));
 
     [Fact]
     public void A_file_goes_when_two_passes_two_days_apart_find_it_unnamed_and_an_unfinished_run_keeps_its_own_and_its_base() =>

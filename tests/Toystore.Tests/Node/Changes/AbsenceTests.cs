@@ -38,7 +38,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     [InlineData(1, 1, 0.4, false)]
     [InlineData(1, 1, 0.5, true)]
     [InlineData(1, 0, 0, false)]
-    public void A_member_is_lost_when_it_was_dead_for_long_enough_before_the_eyes_of_this_process(
+    public void A_member_is_lost_only_if_this_process_has_also_seen_it_dead_long_enough(
         double after,
         double total,
         double here,
@@ -58,7 +58,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     [InlineData(30 * 86400.0, true)]
     [InlineData((30 * 86400.0) + 1, false)]
     [InlineData(-60.0, false)]
-    public void How_long_that_is_can_be_set_within_bounds_or_switched_off(double? seconds, bool isTaken)
+    public void The_removal_delay_is_bounded_and_can_be_turned_off(double? seconds, bool isTaken)
     {
         var options = AgreementWorld.Options(3);
         options.RemoveAfter = seconds is { } some ? TimeSpan.FromSeconds(some) : null;
@@ -67,7 +67,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Whoever_has_held_it_dead_for_as_long_agrees()
+    public void Only_members_that_saw_it_dead_long_enough_agree_to_a_removal()
     {
         RoundsAnswer.Standing Word(params MemberAbsence[] absent) =>
             new(new MoveStanding(default, new SlotSet(), new SlotSet(), false, true), absent);
@@ -83,7 +83,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_dead_are_counted_over_restarts()
+    public async Task Absence_time_accumulates_across_restarts()
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);
@@ -101,7 +101,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     [Theory]
     [InlineData(MemberState.Alive)]
     [InlineData(MemberState.Left)]
-    public async Task Who_was_there_again_begins_anew(MemberState state)
+    public async Task Absence_time_resets_when_a_member_returns(MemberState state)
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);
@@ -116,7 +116,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_was_there_between_two_looks_begins_anew()
+    public async Task Absence_time_resets_if_a_member_returned_between_two_checks()
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);
@@ -127,7 +127,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_is_cut_off_does_not_count()
+    public async Task A_node_without_a_majority_counts_no_absence_time()
     {
         var times = await StartAsync();
         for (var id = 2UL; id <= 4; id++)
@@ -140,7 +140,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_stood_still_does_not_count()
+    public async Task A_process_pause_does_not_count_as_absence_time()
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);
@@ -151,7 +151,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_is_no_member_any_more_is_forgotten()
+    public async Task A_former_member_is_forgotten()
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);

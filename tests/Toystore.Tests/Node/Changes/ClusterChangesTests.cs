@@ -47,7 +47,7 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void Ordered_twice_it_is_done_once() => Run(3, async (world, changes, _) =>
+    public void A_repeated_change_is_applied_once() => Run(3, async (world, changes, _) =>
         {
             var first = await changes.ChangeAsync(new ChangeOrder([Joiner]));
             var second = await changes.ChangeAsync(new ChangeOrder([Joiner]));
@@ -56,7 +56,7 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void What_others_have_done_meanwhile_is_no_obstacle() => Run(4, async (world, changes, _) =>
+    public void A_change_succeeds_beside_a_concurrent_one() => Run(4, async (world, changes, _) =>
         {
             var others = world.ChangeAsync(1, "A change.");
             var report = await changes.ChangeAsync(new ChangeOrder([new("leave", "n4")]));
@@ -74,7 +74,7 @@ public sealed class ClusterChangesTests
     [InlineData("weight", "n2", "Give a weight")]
     [InlineData("paint", "n2", "\"paint\" is not a change")]
     [InlineData("cancel", null, "can only be planned")]
-    public void What_cannot_be_is_refused_with_the_reason(string what, string? node, string reason) => Run(3, async (world, changes, _) =>
+    public void An_impossible_change_is_refused_with_the_reason(string what, string? node, string reason) => Run(3, async (world, changes, _) =>
         {
             var before = world[0].Agreement.Epoch;
             var report = await changes.ChangeAsync(new ChangeOrder([new(what, node)]));
@@ -84,7 +84,7 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void A_disk_that_would_not_hold_it_is_a_reason() => Run(4, async (world, changes, disks) =>
+    public void A_change_that_would_fill_a_disk_is_refused() => Run(4, async (world, changes, disks) =>
         {
             // Each of the three others gets 4096 copies of 4/3 MiB.
             disks.Free["n2"] = (5461L << 20) + Reserve;
@@ -113,7 +113,7 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void Without_a_majority_of_those_who_decide_it_gives_up() => Run(3, async (world, changes, _) =>
+    public void A_change_fails_without_a_majority_of_acceptors() => Run(3, async (world, changes, _) =>
         {
             world.Crash(1);
             world.Crash(2);
@@ -133,7 +133,7 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void What_moves_and_what_it_waits_for_is_said() => Run(3, async (world, changes, disks) =>
+    public void The_report_shows_pending_moves_and_what_blocks_them() => Run(3, async (world, changes, disks) =>
         {
             var before = await changes.MovesAsync();
             Assert.Equal((true, "Everything is where it belongs.", 0), (before.Settled, before.Summary, before.Copies));

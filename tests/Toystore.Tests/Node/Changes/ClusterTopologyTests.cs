@@ -5,7 +5,7 @@ namespace Toystore.Tests.Node.Changes;
 public sealed class ClusterTopologyTests
 {
     [Fact]
-    public void A_cluster_that_is_well_says_who_decides_and_that_all_have_it() => AgreementWorld.RunFounded(3, async world =>
+    public void A_healthy_cluster_reports_its_acceptors_and_that_all_members_are_current() => AgreementWorld.RunFounded(3, async world =>
         {
             var report = await Of(world, 0).TopologyAsync();
             Assert.True(report.Decides);
@@ -16,7 +16,7 @@ public sealed class ClusterTopologyTests
         });
 
     [Fact]
-    public void Who_is_away_and_that_it_cannot_be_changed_is_said() => AgreementWorld.RunFounded(3, async world =>
+    public void The_report_names_missing_members_and_says_that_no_change_is_possible() => AgreementWorld.RunFounded(3, async world =>
         {
             world.Crash(1);
             world.Crash(2);
@@ -32,7 +32,7 @@ public sealed class ClusterTopologyTests
         });
 
     [Fact]
-    public void Before_it_is_founded_it_says_what_it_waits_for() => AgreementWorld.Run(3, async world =>
+    public void An_unfounded_cluster_says_what_it_waits_for() => AgreementWorld.Run(3, async world =>
         {
             await world.StartAsync(0);
             await world.PassAsync(5000);
@@ -56,7 +56,7 @@ public sealed class ClusterTopologyTests
     [InlineData("7")]
     [InlineData("xyz.7")]
     [InlineData("1.-7")]
-    public void What_is_no_topology_is_not_forced(string epoch) =>
+    public void Forcing_an_invalid_epoch_is_refused(string epoch) =>
         AgreementWorld.RunFounded(3, async world =>
             Assert.Contains(
                 "is not a topology epoch",
@@ -66,7 +66,7 @@ public sealed class ClusterTopologyTests
         );
 
     [Fact]
-    public void Who_is_no_node_is_not_lost() =>
+    public void Forcing_refuses_an_invalid_node_id() =>
         AgreementWorld.RunFounded(3, async world =>
             Assert.Contains(
                 "\"x\" is not a node id",
@@ -76,7 +76,7 @@ public sealed class ClusterTopologyTests
         );
 
     [Fact]
-    public void What_was_forced_says_what_to_do_for_those_who_come_back() => AgreementWorld.RunFounded(3, async world =>
+    public void A_forced_topology_comes_with_advice_for_returning_members() => AgreementWorld.RunFounded(3, async world =>
         {
             var before = world[0].Agreement.Epoch.ToString();
             world.Crash(1);

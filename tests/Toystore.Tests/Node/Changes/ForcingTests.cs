@@ -28,7 +28,7 @@ public sealed class ForcingTests
         });
 
     [Fact]
-    public void Who_is_no_member_cannot_be_lost() =>
+    public void A_non_member_cannot_be_named_as_lost() =>
         AgreementWorld.RunFounded(3, async world =>
             Assert.Contains("Not in the cluster: n9", await ProblemAsync(world, 0, [9]), StringComparison.Ordinal)
         );
@@ -44,7 +44,7 @@ public sealed class ForcingTests
         });
 
     [Fact]
-    public void A_node_that_is_behind_is_not_where_it_is_forced() => AgreementWorld.RunFounded(5, async world =>
+    public void Forcing_is_refused_at_a_node_that_is_behind() => AgreementWorld.RunFounded(5, async world =>
         {
             world.Crash(4);
             await world.ChangeAsync(0, "A change.");

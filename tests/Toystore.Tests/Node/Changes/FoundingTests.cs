@@ -90,7 +90,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void Another_founds_it_where_the_first_of_them_dies_before_it_has() => AgreementWorld.Run(3, async world =>
+    public void Another_seed_founds_the_cluster_if_the_first_dies() => AgreementWorld.Run(3, async world =>
         {
             foreach (var other in new[] { 1, 2 })
             {
@@ -199,7 +199,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void What_was_changed_since_is_not_taken_back_by_options_that_stayed_as_they_were() =>
+    public void Unchanged_options_do_not_undo_later_changes() =>
         AgreementWorld.RunFounded(3, async world =>
         {
             var options = AgreementWorld.Options(3);

@@ -14,7 +14,7 @@ public sealed class HeardStandingsTests
     private static readonly Topology BegunMore = Begun.Step(Begun.Nothing(), new MoveLimits(150, 150))!;
 
     [Fact]
-    public void Who_goes_by_an_older_document_knows_nothing_of_what_has_changed_since()
+    public void A_report_under_an_older_topology_does_not_count_for_slots_changed_since()
     {
         var facts = new HeardStandings().FactsFor(BegunMore, Said(Newcomer, Begun));
         Assert.Equal(Slot.Count - 50, facts.Knowing[Newcomer].Count);
@@ -35,7 +35,7 @@ public sealed class HeardStandingsTests
     }
 
     [Fact]
-    public void Who_does_not_answer_or_has_no_room_is_away()
+    public void A_silent_or_full_member_counts_as_away()
     {
         var said = Said(Newcomer, Begun);
         said.Add(new NodeId(1), said[Newcomer] with { HasRoom = false });
@@ -43,7 +43,7 @@ public sealed class HeardStandingsTests
     }
 
     [Fact]
-    public void Who_goes_by_an_older_document_may_still_have_something_to_give_away()
+    public void A_member_with_an_older_topology_may_still_have_something_to_give_away()
     {
         Assert.Equal([Newcomer], new HeardStandings().FactsFor(Begun, Said(Newcomer, Begun)).Emptied);
         Assert.Empty(new HeardStandings().FactsFor(BegunMore, Said(Newcomer, Begun)).Emptied);

@@ -49,7 +49,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void What_the_disk_did_not_take_is_not_answered_and_not_believed() =>
+    public void A_change_that_the_disk_refuses_is_neither_acknowledged_nor_applied() =>
         Pump.Run(async loop =>
         {
             var store = new FaultyStore(new MemoryStore());
@@ -73,7 +73,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void A_disk_on_which_nobody_has_lived_may_found_a_cluster() =>
+    public void An_unused_disk_may_found_a_cluster() =>
         Pump.Run(async loop =>
         {
             var acceptor = await LoadedAsync(new FaultyStore(new MemoryStore()), loop);
@@ -81,7 +81,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void A_disk_on_which_somebody_has_lived_founds_nothing_not_even_after_a_restart() =>
+    public void A_used_disk_founds_no_cluster_even_after_a_restart() =>
         Pump.Run(async loop =>
         {
             var disk = new MemoryStore();
@@ -169,7 +169,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void Who_took_part_in_founding_need_not_read_what_it_founded() =>
+    public void A_founder_need_not_read_the_register() =>
         Pump.Run(async loop =>
         {
             var acceptor = await LoadedAsync(new FaultyStore(new MemoryStore()), loop);
@@ -179,7 +179,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void Who_took_no_part_in_founding_must_read() =>
+    public void A_node_that_took_no_part_in_founding_must_read_the_register() =>
         Pump.Run(async loop =>
         {
             var acceptor = await LoadedAsync(new FaultyStore(new MemoryStore()), loop);
@@ -188,7 +188,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void What_is_not_understood_is_not_learned() =>
+    public void An_unreadable_decree_is_not_learned() =>
         Pump.Run(async loop =>
         {
             var acceptor = await LoadedAsync(new FaultyStore(new MemoryStore()), loop);

@@ -54,7 +54,7 @@ public sealed class JoiningTests
         });
 
     [Fact]
-    public void Who_takes_the_name_of_a_member_is_refused_with_the_reason() => AgreementWorld.RunFounded(3, async world =>
+    public void Joining_under_the_id_of_a_member_is_refused_with_the_reason() => AgreementWorld.RunFounded(3, async world =>
         {
             var newcomer = await world.StartNewcomerAsync(4, 7002);
             await world.PassAsync(5000);
@@ -65,7 +65,7 @@ public sealed class JoiningTests
         });
 
     [Fact]
-    public void Who_has_joined_starts_again_from_its_own_disk() => AgreementWorld.RunFounded(3, async world =>
+    public void A_joined_node_restarts_from_its_own_disk() => AgreementWorld.RunFounded(3, async world =>
         {
             await world.StartNewcomerAsync(4, 7004);
             await world.PassAsync(5000);
@@ -80,7 +80,7 @@ public sealed class JoiningTests
         });
 
     [Fact]
-    public void Who_has_joined_and_lost_its_disk_is_a_member_still() => AgreementWorld.RunFounded(3, async world =>
+    public void A_joined_node_that_loses_its_disk_stays_a_member() => AgreementWorld.RunFounded(3, async world =>
         {
             await world.StartNewcomerAsync(4, 7004);
             await world.PassAsync(5000);
@@ -144,7 +144,7 @@ public sealed class JoiningTests
         });
 
     [Fact]
-    public void Nobody_can_ask_for_somebody_else() => AgreementWorld.RunFounded(3, async world =>
+    public void A_node_cannot_ask_to_join_for_another() => AgreementWorld.RunFounded(3, async world =>
         {
             var request = new PeerRequest.Enter(new Member(new NodeId(9), new Endpoint("127.0.0.1", 7009)));
             var reply = await world[1]

@@ -28,7 +28,7 @@ public sealed class LastChangeTests
     }
 
     [Fact]
-    public void Who_came_to_stay_is_not_sent_away_again()
+    public void Cancelling_does_not_undo_a_stay()
     {
         var stayed = Four.After(new TopologyChange.Leave(Moving.Id(1)));
         stayed = stayed.Step(stayed.Nothing(), new MoveLimits(300, 1000))!;

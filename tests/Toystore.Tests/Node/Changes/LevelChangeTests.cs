@@ -41,7 +41,7 @@ public sealed class LevelChangeTests
         );
 
     [Fact]
-    public void Whoever_is_not_ready_is_named_and_can_be_left_out() =>
+    public void A_member_that_is_not_ready_is_named_and_can_be_left_out() =>
         Run(
             async (world, changes, members) =>
             {
@@ -86,7 +86,7 @@ public sealed class LevelChangeTests
     [Theory]
     [InlineData(99, "knows levels up to")]
     [InlineData(null, "Give a level")]
-    public void What_cannot_be_is_refused_with_the_reason(int? level, string reason) =>
+    public void An_impossible_level_change_is_refused_with_the_reason(int? level, string reason) =>
         Run(
             async (_, changes, _) =>
             {
@@ -97,7 +97,7 @@ public sealed class LevelChangeTests
         );
 
     [Fact]
-    public void There_is_no_way_back() =>
+    public void The_level_cannot_be_lowered() =>
         Run(
             async (_, changes, _) =>
             {
@@ -109,7 +109,7 @@ public sealed class LevelChangeTests
         );
 
     [Fact]
-    public void Whoever_finishes_an_upgrade_twice_is_not_told_that_there_is_a_way_back() =>
+    public void Finishing_an_upgrade_twice_does_not_offer_a_rollback() =>
         Run(
             async (world, changes, _) =>
             {
@@ -126,7 +126,7 @@ public sealed class LevelChangeTests
     [Theory] // votes that arrive, and whose answers do not
     [InlineData(true)]
     [InlineData(false)]
-    public void Whether_a_raise_came_through_is_decided_before_anybody_is_told(bool arrives) =>
+    public void An_interrupted_raise_is_decided_before_its_outcome_is_reported(bool arrives) =>
         Run(
             async (world, changes, _) =>
             {
@@ -154,7 +154,7 @@ public sealed class LevelChangeTests
         );
 
     [Fact]
-    public void Whoever_asks_again_is_not_answered_by_what_was_decided_before_another_raise() =>
+    public void A_repeated_cancel_is_not_answered_from_a_decision_before_a_later_raise() =>
         Run(
             async (world, changes, _) =>
             {
@@ -186,7 +186,7 @@ public sealed class LevelChangeTests
         );
 
     [Fact]
-    public void Without_a_majority_nobody_is_told_that_he_may_go_back() =>
+    public void No_rollback_is_offered_without_a_majority() =>
         Run(
             async (world, changes, _) =>
             {

@@ -26,7 +26,7 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
         });
 
     [Fact]
-    public void Who_leaves_drops_out_when_it_has_nothing_left() => MoveWorld.Run(4, async world =>
+    public void A_leaving_member_drops_out_when_it_has_nothing_left() => MoveWorld.Run(4, async world =>
         {
             world.Drive(1, 2, 3, 4);
             world.Change("n1 leaves.", new TopologyChange.Leave(Moving.Id(1)));
@@ -82,7 +82,7 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
 
     [Fact]
     [Slow]
-    public void If_the_first_is_there_and_yet_unable_the_next_one_steps_in() => MoveWorld.Run(4, async world =>
+    public void The_next_driver_takes_over_if_the_first_is_up_but_stuck() => MoveWorld.Run(4, async world =>
         {
             world.Unable.Add(Moving.Id(1));
             world.Drive(1, 2, 3, 4);

@@ -10,7 +10,7 @@ public sealed class MovePaceTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void It_is_what_was_made_between_two_looks()
+    public void The_pace_is_the_progress_between_two_samples()
     {
         var pace = new MovePace(_time);
         pace.Look(Epoch, 1000);
@@ -21,7 +21,7 @@ public sealed class MovePaceTests
     }
 
     [Fact]
-    public void After_a_minute_without_progress_nobody_knows()
+    public void The_pace_is_unknown_after_a_minute_without_progress()
     {
         var pace = new MovePace(_time);
         pace.Look(Epoch, 1000);
@@ -34,7 +34,7 @@ public sealed class MovePaceTests
     }
 
     [Fact]
-    public void Another_change_does_not_count_against_it()
+    public void A_new_change_does_not_count_as_negative_progress()
     {
         var pace = new MovePace(_time);
         pace.Look(Epoch, 1000);

@@ -31,7 +31,7 @@ public sealed class OfferingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_was_not_answered_for_is_offered_again_by_the_next_process_and_nothing_else()
+    public async Task Only_unanswered_records_are_offered_again_after_a_restart()
     {
         await PutAsync("a", "b");
         await HintAsync("c");

@@ -8,7 +8,7 @@ public sealed class OptionsDifferenceTests
     public void Options_that_are_alike_differ_in_nothing() => Assert.Empty(Of(_ => { }));
 
     [Fact]
-    public void Each_thing_that_differs_is_said() =>
+    public void Each_difference_is_reported() =>
         Assert.Equal(
             [
                 "N is 3 in the cluster and 2 in the options.",

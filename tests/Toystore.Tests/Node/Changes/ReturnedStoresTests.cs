@@ -58,7 +58,7 @@ public sealed class ReturnedStoresTests
         });
 
     [Fact]
-    public void What_an_owner_cannot_answer_for_is_offered_until_it_does() =>
+    public void A_record_is_offered_again_until_its_owner_can_answer() =>
         TestCluster.Run(async cluster =>
         {
             var left = await LeftAsync(cluster, "only here");

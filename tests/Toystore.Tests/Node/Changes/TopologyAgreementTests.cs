@@ -93,7 +93,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void A_change_that_does_not_want_to_be_made_says_why() =>
+    public void A_refused_change_says_why() =>
         AgreementWorld.RunFounded(3, async world =>
             Assert.Equal(
                 "It is too late.",
@@ -117,7 +117,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void Nobody_goes_by_what_is_not_on_the_disk() => AgreementWorld.RunFounded(3, async world =>
+    public void A_topology_is_not_used_before_it_is_stored() => AgreementWorld.RunFounded(3, async world =>
         {
             world[2].Store.Rule = _ => StoreWrite.Full;
             await world.ChangeAsync(0, "A change.");
@@ -130,7 +130,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void An_emptied_disk_goes_by_nothing_before_a_majority_of_the_acceptors_has_decided_after_what_it_may_have_known() =>
+    public void An_emptied_disk_uses_no_topology_until_a_majority_decides_a_new_one() =>
         AgreementWorld.RunFounded(3, async world =>
         {
             world.Crash(2);
@@ -171,7 +171,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void Where_the_only_acceptor_loses_its_disk_it_goes_by_what_all_others_have() => AgreementWorld.RunFounded(2, async world =>
+    public void A_sole_acceptor_that_loses_its_disk_adopts_the_topology_of_the_others() => AgreementWorld.RunFounded(2, async world =>
         {
             Assert.Equal([world[0].Id], world[0].Agreement.Newest!.Acceptors.ToArray().Select(name => name.Node));
             world.Crash(0);

@@ -15,7 +15,7 @@ public sealed class EditionTests
     private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_123);
 
     [Fact]
-    public void What_is_written_is_read_again()
+    public void An_edition_round_trips()
     {
         var edition = Edition.First(Topology, new(2), Now, "Founded, as it were: ö.");
         var read = Of(edition.Encode(), Topology.Epoch, Other)!;
@@ -32,13 +32,13 @@ public sealed class EditionTests
     }
 
     [Fact]
-    public void A_document_of_another_number_is_none_of_the_decree() =>
+    public void A_topology_whose_number_differs_from_its_decree_is_refused() =>
         Assert.Null(
             Of(Edition.First(Topology.At(new Epoch(Topology.Epoch.Lineage, 2)), new(2), Now, "Founded.").Encode(), Topology.Epoch, Other)
         );
 
     [Fact]
-    public void The_next_one_has_the_number_of_its_decree()
+    public void The_next_edition_has_the_number_of_its_decree()
     {
         var epoch = new Epoch(Topology.Epoch.Lineage, 2);
         Assert.Equal(epoch, Edition.First(Topology, new(1), Now, "Founded.").Next(Topology, epoch, new(1), Now, "Changed.").Topology.Epoch);
@@ -61,7 +61,7 @@ public sealed class EditionTests
     }
 
     [Fact]
-    public void Of_progress_in_a_row_the_last_note_is_kept()
+    public void Consecutive_progress_notes_collapse_into_the_last()
     {
         var edition = Edition.First(Topology, new(1), Now, "Founded.");
         var number = 1UL;

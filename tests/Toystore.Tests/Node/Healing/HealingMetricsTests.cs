@@ -6,7 +6,7 @@ namespace Toystore.Tests.Node.Healing;
 public sealed class HealingMetricsTests
 {
     [Fact]
-    public void What_repairs_come_to_is_published_and_every_metric_is_explained()
+    public void Repair_metrics_are_published_and_documented()
     {
         using var meter = new Meter("test");
         TestCluster.Run(new ClusterShape { Meter = meter }, async cluster =>

@@ -128,7 +128,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void Who_has_more_than_a_page_asks_for_room_for_each() =>
+    public void A_sender_asks_for_capacity_before_each_page() =>
         Run(
             async (cluster, away, holder) =>
             {
@@ -146,7 +146,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void While_hints_are_brought_nobody_looks_for_what_they_bring() =>
+    public void Anti_entropy_waits_while_hints_are_delivered() =>
         Run(
             async (cluster, away, holder) =>
             {
@@ -165,7 +165,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void Where_hints_are_brought_all_the_time_one_looks_all_the_same() =>
+    public void Anti_entropy_waits_at_most_ten_minutes_for_hints() =>
         Run(
             async (cluster, away, holder) =>
             {
@@ -179,7 +179,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void Who_has_hints_tells_how_much_its_own_clients_leave_it()
+    public void A_sender_with_busy_clients_asks_for_a_lower_rate()
     {
         Assert.Equal(1, FirstShare(clients: 400)); // of 64: what work begins with
         Assert.True(FirstShare(clients: 0) > 1); // nobody would notice
@@ -209,7 +209,7 @@ public sealed class HintDeliveryTests
 
     [Fact]
     [Slow]
-    public void What_does_not_count_is_dropped_when_it_is_too_old_and_its_slot_is_named_for_repair() =>
+    public void A_hint_that_does_not_count_is_dropped_when_it_is_too_old_and_its_slot_is_named_for_repair() =>
         Run(
             async (cluster, away, holder) =>
             {
@@ -234,7 +234,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void Hints_for_who_does_not_own_the_slot_go_to_those_who_do() =>
+    public void Hints_for_a_non_owner_go_to_the_current_owners() =>
         Run(
             async (cluster, away, holder) =>
             {
@@ -254,7 +254,7 @@ public sealed class HintDeliveryTests
         );
 
     [Fact]
-    public void A_hint_for_who_is_no_member_any_more_is_kept_for_the_owner_that_cannot_take_it_now() =>
+    public void A_hint_for_a_former_member_is_kept_for_the_owner_that_cannot_take_it_now() =>
         Run(
             async (cluster, away, holder) =>
             {

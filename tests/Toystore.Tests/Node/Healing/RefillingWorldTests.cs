@@ -65,7 +65,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void What_is_known_again_outlives_the_process_and_what_is_not_does_so_too() =>
+    public void Both_pending_and_completed_refills_survive_a_restart() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Crash(2);
@@ -123,7 +123,7 @@ public sealed class RefillingWorldTests
     [InlineData(WriteDurability.Os, false, false, false)]
     [InlineData(WriteDurability.Os, true, true, false)]
     [InlineData(WriteDurability.Fsync, false, true, false)]
-    public void Who_let_writes_stay_unsynced_does_not_know_after_a_power_cut(
+    public void A_node_with_unsynced_writes_needs_a_refill_after_a_power_cut(
         WriteDurability durability,
         bool wasStopped,
         bool isPowerCut,
@@ -148,7 +148,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void A_store_that_gave_records_up_says_so_until_it_is_on_the_disk_that_nothing_is_known() =>
+    public void A_loss_reported_by_the_store_is_recorded_and_survives_a_restart() =>
         TestCluster.Run(async cluster =>
         {
             var noted = 0;

@@ -12,7 +12,7 @@ public sealed class RepairWorldTests
     private static readonly Key K = "key";
 
     [Fact]
-    public void Everybody_says_when_it_compared_what_with_whom() =>
+    public void Each_member_reports_its_comparisons() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, K, "value");
@@ -72,7 +72,7 @@ public sealed class RepairWorldTests
         });
 
     [Fact]
-    public void What_is_ordered_is_compared_at_once_and_says_what_came_of_it() =>
+    public void A_requested_repair_starts_at_once_and_reports_its_result() =>
         TestCluster.Run(async cluster =>
         {
             await DifferAsync(cluster);
@@ -111,7 +111,7 @@ public sealed class RepairWorldTests
         });
 
     [Fact]
-    public void Who_is_away_is_named_and_stays_ordered_until_it_is_back() =>
+    public void A_requested_repair_stays_pending_for_an_unreachable_member() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Crash(2);

@@ -33,7 +33,7 @@ public sealed class RoundsWorldTests
         });
 
     [Fact]
-    public void What_all_owners_purge_they_do_not_send_each_other() =>
+    public void Purged_records_are_not_exchanged() =>
         TestCluster.Run(async cluster =>
         {
             const int Keys = 500;
@@ -150,7 +150,7 @@ public sealed class RoundsWorldTests
         });
 
     [Fact]
-    public void What_is_old_is_taken_only_with_the_present_stamp() =>
+    public void An_old_copy_is_taken_only_with_the_present_stamp() =>
         TestCluster.Run(async cluster =>
         {
             var old = Container.Empty.Put(

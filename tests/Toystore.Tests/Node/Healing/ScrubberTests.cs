@@ -26,7 +26,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void It_is_given_back_once_enough_others_are_there() => TestCluster.Run(Shape, async cluster =>
+    public void A_corrupt_record_is_repaired_once_enough_owners_are_up() => TestCluster.Run(Shape, async cluster =>
         {
             await cluster.PutAsync(0, K, "value", w: 3);
             await cluster.Nodes[1].Store.CorruptAsync(K);
@@ -41,7 +41,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void What_cannot_be_seen_behind_a_damaged_block_is_named_by_the_other_owners_and_given_back() =>
+    public void Keys_in_a_damaged_block_are_listed_and_restored_by_the_other_owners() =>
         TestCluster.Run(Shape, async cluster =>
         {
             var keys = Enumerable.Range(0, 600).Select(i => (Key)$"{{one slot}}{i}").ToList(); // more than another owner names at once
@@ -59,7 +59,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void A_hint_that_rots_is_what_its_owner_misses() => TestCluster.Run(Shape with { Members = 4 }, async cluster =>
+    public void A_corrupt_hint_is_removed() => TestCluster.Run(Shape with { Members = 4 }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(3));
             var away = cluster.OwnersOf(key)[2];
@@ -90,7 +90,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void It_reads_no_faster_than_it_may() =>
+    public void The_scrubber_keeps_to_its_rate_limit() =>
         TestCluster.Run(
             Shape with
             {
@@ -146,7 +146,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void It_can_be_switched_off() =>
+    public void The_scrubber_can_be_switched_off() =>
         TestCluster.Run(new ClusterShape { Set = static options => options.ScrubBytesPerSecond = 0 }, async cluster =>
         {
             await cluster.PutAsync(0, K, "value", w: 3);

@@ -147,7 +147,7 @@ public sealed class SweeperTests
         );
 
     [Fact]
-    public void It_pauses_for_as_long_as_it_works() =>
+    public void The_sweeper_pauses_for_as_long_as_it_works() =>
         Run(async world =>
         {
             for (var i = 0; i < 1000; i++)
@@ -211,7 +211,7 @@ public sealed class SweeperTests
         });
 
     [Fact]
-    public void Where_the_last_write_wins_those_that_lost_go() =>
+    public void Losing_values_are_swept_under_last_write_wins() =>
         Run(async world =>
         {
             await world.MergeAsync("last", Written(A, 1).Merge(Written(B, 2)));
@@ -240,7 +240,7 @@ public sealed class SweeperTests
         });
 
     [Fact]
-    public void What_the_disk_refuses_to_sweep_is_swept_at_the_next_rise() =>
+    public void A_sweep_that_the_disk_refuses_is_retried_at_the_next_rise() =>
         Run(async world =>
         {
             await world.MergeAsync(K, Deleted(A, 1));

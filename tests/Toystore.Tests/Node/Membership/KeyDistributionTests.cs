@@ -112,7 +112,7 @@ public sealed class KeyDistributionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Keys_are_given_to_who_has_one_of_them_and_fewer_changes()
+    public async Task Keys_are_given_to_a_member_that_has_one_of_them_and_fewer_changes()
     {
         var distribution = await BeginAsync(Ring(One));
         await distribution.DoAsync(Order(KeyStep.Add, 0) with { Key = Two }, CancellationToken.None);
@@ -125,7 +125,7 @@ public sealed class KeyDistributionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Where_open_packets_are_still_taken_open_steps_are_and_keys_are_not_given()
+    public async Task A_node_without_keys_accepts_an_unsealed_add_but_gives_out_no_keys()
     {
         var distribution = await BeginAsync(KeyRing.Empty);
         var open = Seal(KeyRing.Empty);
@@ -137,7 +137,7 @@ public sealed class KeyDistributionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_was_changed_is_there_after_a_restart_until_the_configured_list_is_another_one()
+    public async Task Changed_keys_survive_a_restart_until_the_configured_list_changes()
     {
         var distribution = await BeginAsync(Ring(One));
         await distribution.DoAsync(Order(KeyStep.Add, 0) with { Key = Two }, CancellationToken.None);

@@ -129,7 +129,7 @@ public sealed class KeyRotationWorldTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Who_was_away_at_a_step_gets_the_keys_when_it_is_back_and_nobody_else_notices(int seed) => Run(seed, [A], async world =>
+    public void A_member_that_missed_a_step_gets_the_keys_when_it_is_back_and_nobody_else_notices(int seed) => Run(seed, [A], async world =>
         {
             var asked = world.Nodes[0];
             await world.Loop.PassAsync(5 * Second);
@@ -150,7 +150,7 @@ public sealed class KeyRotationWorldTests
         });
 
     [Fact]
-    public void Who_missed_the_whole_change_says_so_with_both_fingerprints_and_is_mended_by_adding_the_key_there()
+    public void A_member_that_missed_the_rotation_reports_both_fingerprints_and_recovers_when_given_the_key()
     {
         var world = World(1, [A]);
         world.Loop.Run(async () =>
@@ -185,7 +185,7 @@ public sealed class KeyRotationWorldTests
     }
 
     [Fact]
-    public void Who_has_an_empty_disk_gets_the_keys_as_long_as_the_configured_one_is_still_held() => Run(1, [A], async world =>
+    public void A_member_with_an_empty_disk_gets_the_keys_as_long_as_the_configured_one_is_still_held() => Run(1, [A], async world =>
         {
             await world.Loop.PassAsync(5 * Second);
             Assert.True((await ChangeAsync(world.Nodes[0], "add", B)).Done);
@@ -224,7 +224,7 @@ public sealed class KeyRotationWorldTests
     [InlineData("add", "no key at all", "Base64")]
     [InlineData("use", "xyz", "fingerprint")]
     [InlineData("burn", "00000000", "add, use or remove")]
-    public void A_change_that_makes_no_sense_says_what_would(string step, string key, string expected) => Run(1, [A], async world =>
+    public void An_invalid_change_is_refused_with_advice(string step, string key, string expected) => Run(1, [A], async world =>
         {
             await world.Loop.PassAsync(Second);
             var report = await ChangeAsync(world.Nodes[0], step, key);

@@ -156,7 +156,7 @@ public sealed class MembershipLoopTests : IAsyncDisposable
         });
 
     [Fact]
-    public void What_the_topology_says_anew_of_this_node_everybody_hears() => Run(KeyRing.Empty, loop =>
+    public void A_node_gossips_its_new_facts_from_the_topology() => Run(KeyRing.Empty, loop =>
         {
             var before = loop.View!.Members.Single();
             loop.Follow(Assert.IsType<ChangeOutcome.Made>(Three.Change([new TopologyChange.Reweigh(new NodeId(2), 3)])).Next);

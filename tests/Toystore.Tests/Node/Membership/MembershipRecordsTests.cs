@@ -25,7 +25,7 @@ public sealed class MembershipRecordsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_was_kept_is_there_again()
+    public async Task Saved_members_are_restored()
     {
         Assert.True(await Records(1).WriteEndAsync(new Incarnation(77), Cancel));
         Assert.True(await Records(1).WriteMembersAsync([1, 2, 3], Cancel));

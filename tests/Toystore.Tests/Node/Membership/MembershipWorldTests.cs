@@ -18,7 +18,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
-    public void One_that_is_killed_is_held_dead_and_costs_no_time_and_comes_back() => Run(5, async world =>
+    public void A_killed_node_is_declared_dead_delays_nothing_and_can_return() => Run(5, async world =>
         {
             await world.Loop.PassAsync(5 * Second);
             var (asker, victim) = (world.Nodes[0], world.Nodes[4]);
@@ -47,7 +47,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
-    public void One_that_has_started_again_is_reached_at_once() => Run(3, async world =>
+    public void A_restarted_node_is_reached_at_once() => Run(3, async world =>
         {
             var (asker, other) = (world.Nodes[0], world.Nodes[2]);
             await world.Loop.PassAsync(5 * Second);
@@ -69,7 +69,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
-    public void One_that_stops_says_goodbye_and_is_never_suspected() => Run(3, async world =>
+    public void A_node_that_stops_says_goodbye_and_is_never_suspected() => Run(3, async world =>
         {
             await world.Loop.PassAsync(5 * Second);
             await world.Nodes[2].StopAsync();

@@ -23,7 +23,7 @@ public sealed class SteeredPeersTests
     [InlineData(MemberState.Suspect, (byte)PeerState.Suspect)]
     [InlineData(MemberState.Dead, (byte)PeerState.Refusing)]
     [InlineData(MemberState.Left, (byte)PeerState.Refusing)]
-    public void A_verdict_counts_that_is_younger_than_the_last_answer(MemberState state, byte expected)
+    public void A_verdict_newer_than_the_last_answer_sets_the_state(MemberState state, byte expected)
     {
         _links.LastAnswer = 99;
         _verdict = Held(state, since: 100);
@@ -53,7 +53,7 @@ public sealed class SteeredPeersTests
     [Theory]
     [InlineData(MemberState.Dead)]
     [InlineData(MemberState.Left)]
-    public async Task Who_is_held_dead_or_has_left_is_asked_for_nothing(MemberState state)
+    public async Task A_dead_or_departed_member_gets_no_requests(MemberState state)
     {
         _verdict = Held(state, since: 100);
         Assert.IsType<PeerReply.Unreachable>(await AskAsync(Request));
@@ -75,7 +75,7 @@ public sealed class SteeredPeersTests
     }
 
     [Fact]
-    public void What_the_link_has_met_counts_as_well()
+    public void A_refusing_link_overrides_gossip()
     {
         _links.State = PeerState.Refusing;
         _verdict = Held(MemberState.Suspect, since: 100);

@@ -92,7 +92,7 @@ public sealed class SteeringWorldTests
         });
 
     [Fact]
-    public void Status_tells_what_the_way_to_a_member_has_cost() =>
+    public void Status_reports_the_statistics_of_each_link() =>
         Run(async world =>
         {
             world.Nodes[4].Kill(powerLoss: true);
@@ -120,7 +120,7 @@ public sealed class SteeringWorldTests
         });
 
     [Fact]
-    public void Status_tells_who_holds_something_else_of_a_member() =>
+    public void Status_names_the_nodes_that_disagree_about_a_member() =>
         Run(async world =>
         {
             var told = Assert.Single(

@@ -52,7 +52,7 @@ public sealed class UdpGossipTests
     }
 
     [Fact]
-    public async Task What_cannot_be_sent_is_lost_without_a_word()
+    public async Task A_packet_that_cannot_be_sent_is_dropped_silently()
     {
         await using var one = await OpenAsync("127.0.0.1", static (_, _) => { });
         one.Send(new Endpoint("127.0.0.1", 1), new byte[70_000]);

@@ -68,7 +68,7 @@ public sealed class CopyReaderTests
         });
 
     [Fact]
-    public void What_was_deleted_shows_as_deleted_and_what_nobody_wrote_as_nothing() =>
+    public void Deleted_and_never_written_keys_are_told_apart() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "value");

@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Operators;
 public sealed class HistoryTests
 {
     [Fact]
-    public void Every_member_tells_what_it_remembers_and_who_does_not_answer_is_named() =>
+    public void The_history_covers_every_member_and_names_silent_ones() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(1, "k", "value");

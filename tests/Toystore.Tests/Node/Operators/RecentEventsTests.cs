@@ -10,7 +10,7 @@ public sealed class RecentEventsTests
     private readonly FakeLogger _output = new();
 
     [Fact]
-    public void What_the_output_leaves_out_is_remembered_from_information_on()
+    public void Events_from_Information_up_are_kept_whatever_the_log_level()
     {
         Say("Toystore.Node.ToystoreNode", LogLevel.Debug, 1112, "too small a thing");
         Say("Toystore.Node.ToystoreNode", LogLevel.Information, 1100, "n2 is there");
@@ -26,7 +26,7 @@ public sealed class RecentEventsTests
     }
 
     [Fact]
-    public void What_others_of_the_process_say_is_not()
+    public void Events_of_other_libraries_are_not_kept()
     {
         Say("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error, 1, "something");
         Assert.Empty(_events.Since(DateTimeOffset.MinValue));
@@ -34,7 +34,7 @@ public sealed class RecentEventsTests
     }
 
     [Fact]
-    public void The_oldest_go_first()
+    public void The_oldest_events_are_dropped_first()
     {
         var time = new FakeTimeProvider();
         var events = new RecentEvents(time);

@@ -121,7 +121,7 @@ public sealed class FrameTests
     public void A_reply_is_no_request() => Assert.Null(FrameDecoder.Request(FrameType.HeldDigest, default));
 
     [Fact]
-    public void What_is_never_sent_goes_as_a_failure()
+    public void A_local_only_reply_is_sent_as_a_failure()
     {
         var buffer = new ReadOnlySequence<byte>(Frames.Of(new PeerReply.Lost("gone")));
         Assert.True(FrameDecoder.TryTake(ref buffer, FrameBytesMax, out var header, out var payload, out _));

@@ -34,7 +34,7 @@ public sealed class GuestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_is_no_member_may_ask_for_the_topology_and_to_be_let_in_and_for_nothing_else()
+    public async Task A_non_member_may_only_ask_for_the_topology_and_to_join()
     {
         _two.Follow(Directory(1, [2, 3]));
         await _two.StartAsync(new Handler(this), Cancel);
@@ -68,7 +68,7 @@ public sealed class GuestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_was_removed_loses_its_connection_and_is_shown_the_later_topology()
+    public async Task A_removed_member_loses_its_connection_and_is_shown_the_later_topology()
     {
         await _two.StartAsync(new Handler(this), Cancel);
         Assert.IsType<PeerReply.Here>(await AskAsync(Neighbours.Digest('a')));
@@ -87,7 +87,7 @@ public sealed class GuestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_link_to_who_is_no_member_any_more_ends_with_the_reason()
+    public async Task A_link_to_a_former_member_ends_with_the_reason()
     {
         await _two.StartAsync(new Handler(this), Cancel);
         Assert.IsType<PeerReply.Here>(await AskAsync(Neighbours.Digest('a')));

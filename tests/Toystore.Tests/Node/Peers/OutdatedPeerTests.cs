@@ -12,7 +12,7 @@ public sealed class OutdatedPeerTests
     private static readonly PeerOptions Answerer = new Neighbours().AnswererOptions;
 
     [Fact]
-    public async Task What_an_older_release_could_not_read_is_not_sent_to_it()
+    public async Task An_older_release_is_sent_no_request_that_it_cannot_read()
     {
         await using var both = await new Neighbours { AnswererOptions = Older(Answerer) }.ListenAsync();
         Assert.IsType<PeerReply.HeldDigest>(await both.AskAsync(Store(null)));
@@ -26,7 +26,7 @@ public sealed class OutdatedPeerTests
     }
 
     [Fact]
-    public async Task What_an_older_release_could_not_read_it_is_not_answered()
+    public async Task An_older_release_is_sent_no_reply_that_it_cannot_read()
     {
         await using var both = await new Neighbours { AskerOptions = Older(new Neighbours().AskerOptions) }.ListenAsync();
         both.Handler = (_, _) => new(new PeerReply.Held(Holding("gzip"), Unknowing: false));

@@ -147,7 +147,7 @@ public sealed class PeerLinksTests
     }
 
     [Fact]
-    public async Task What_was_not_handed_to_the_socket_when_the_connection_broke_cannot_have_arrived()
+    public async Task A_request_still_queued_when_its_connection_breaks_is_known_not_to_have_arrived()
     {
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint };
@@ -192,7 +192,7 @@ public sealed class PeerLinksTests
     }
 
     [Fact]
-    public async Task What_nodes_ask_one_another_on_their_own_account_is_no_evidence()
+    public async Task Background_calls_do_not_count_in_the_link_statistics()
     {
         await using var both = await new Neighbours().ListenAsync();
         foreach (

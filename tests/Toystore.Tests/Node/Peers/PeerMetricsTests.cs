@@ -10,7 +10,7 @@ namespace Toystore.Tests.Node.Peers;
 public sealed class PeerMetricsTests
 {
     [Fact]
-    public void What_the_ways_to_others_have_cost_is_published_by_peer_and_outcome()
+    public void Calls_are_measured_by_peer_and_outcome()
     {
         using var meter = new Meter("test");
         PeerMetrics.Publish(meter, new Ways(), () => [new NodeId(2), new NodeId(3)]);

@@ -250,7 +250,7 @@ public sealed class PeerServerTests
     }
 
     [Fact]
-    public async Task Who_does_not_greet_in_time_is_disconnected()
+    public async Task A_peer_that_does_not_greet_in_time_is_disconnected()
     {
         var time = new ManualTime();
         await using var both = await new Neighbours { Time = time }.ListenAsync();

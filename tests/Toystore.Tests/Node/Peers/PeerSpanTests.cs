@@ -13,7 +13,7 @@ public sealed class PeerSpanTests
     private static Deadline Soon => Deadline.After(TimeSpan.FromSeconds(30), TimeProvider.System);
 
     [Fact]
-    public async Task What_another_node_does_is_below_the_call_that_asked_for_it()
+    public async Task The_span_of_a_peer_is_a_child_of_the_calling_span()
     {
         using var recorder = new Recorder();
         await using var nodes = await new Neighbours().ListenAsync();

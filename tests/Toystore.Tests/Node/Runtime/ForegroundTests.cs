@@ -15,7 +15,7 @@ public sealed class ForegroundTests
     [InlineData(1)]
     [InlineData(37)]
     [InlineData(2000)]
-    public void The_percentile_is_what_one_request_in_a_hundred_exceeds(double milliseconds)
+    public void The_reported_latency_is_the_p99(double milliseconds)
     {
         var foreground = new Foreground(_time);
         Take(foreground, 4, milliseconds * 50);
@@ -47,7 +47,7 @@ public sealed class ForegroundTests
     }
 
     [Fact]
-    public void Little_work_is_none()
+    public void A_window_with_little_background_work_updates_the_baseline_latency()
     {
         var foreground = new Foreground(_time);
         Take(foreground, 400, 1);

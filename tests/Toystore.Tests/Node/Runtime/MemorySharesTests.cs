@@ -39,7 +39,7 @@ public sealed class MemorySharesTests
     }
 
     [Fact]
-    public void What_clients_peers_and_the_disk_hold_together_fits_into_the_least_memory_of_a_node()
+    public void All_memory_shares_together_fit_into_the_smallest_node()
     {
         var shares = new MemoryShares(Least);
 
@@ -59,6 +59,6 @@ public sealed class MemorySharesTests
     }
 
     [Fact]
-    public void The_memory_there_is_is_known_before_anything_was_collected() =>
+    public void Available_memory_is_known_before_the_first_garbage_collection() =>
         Assert.InRange(MemoryShares.OfProcess.Available, 64 * Mebibyte, long.MaxValue);
 }

@@ -21,7 +21,7 @@ public sealed class StandstillTests
     }
 
     [Fact]
-    public void It_is_noticed_whether_a_timer_or_a_client_comes_first()
+    public void A_pause_is_noticed_whether_a_timer_or_a_client_comes_first()
     {
         var time = new ManualTime();
         using var standstill = new Standstill(time, Longest);

@@ -120,7 +120,7 @@ public sealed class SocketLoopTests : IAsyncLifetime
 
     // One event tells of the bytes and of their end.
     [Fact]
-    public async Task A_client_that_has_said_all_is_still_answered()
+    public async Task A_half_closed_client_is_still_answered()
     {
         await _client.ConnectAsync(_listener.EndPoint, Cancel);
         using var answer = new StreamReader(new NetworkStream(_client));

@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Voting;
 public sealed class OneWayTests
 {
     [Fact]
-    public void The_next_owner_leads_in_its_place() =>
+    public void The_next_owner_replaces_a_leader_that_cannot_send() =>
         Run(
             async (cluster, a, _) =>
             {

@@ -10,7 +10,7 @@ public sealed class SortedRecordsTests
     [Theory]
     [InlineData(1, 50)]
     [InlineData(2, 3000)]
-    public void It_is_a_sorted_dictionary_and_its_views_never_change(int seed, int keys)
+    public void Records_behave_as_a_sorted_dictionary_with_immutable_views(int seed, int keys)
     {
         var random = new Random(seed);
         var records = new SortedRecords();

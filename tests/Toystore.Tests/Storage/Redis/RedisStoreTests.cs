@@ -91,7 +91,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_its_server_it_reads_and_refuses_writes_and_says_why_until_the_server_is_back()
+    public async Task Without_its_server_the_store_reads_and_refuses_writes_and_says_why_until_the_server_is_back()
     {
         await using var store = await OpenAsync();
         Assert.Equal(StoreWrite.Done, await PutAsync(store, 1));
@@ -112,7 +112,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
 
     // The server gets what it was sent before the pause's end, and does it: only then does it hear that it was given up.
     [Fact]
-    public async Task A_write_of_which_nobody_knew_is_undone_before_the_next_one()
+    public async Task A_write_with_an_unknown_outcome_is_undone_before_the_next_one()
     {
         _options = _options with { Timeout = TimeSpan.FromSeconds(3) };
         await using var store = await OpenAsync();
@@ -137,7 +137,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_drop_of_which_nobody_knew_is_undone_before_the_next_write()
+    public async Task A_drop_with_an_unknown_outcome_is_undone_before_the_next_write()
     {
         _options = _options with { Timeout = TimeSpan.FromSeconds(3) };
         await using var store = await OpenAsync();
@@ -151,7 +151,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_opens_a_store_takes_it_from_whoever_had_it_open()
+    public async Task Opening_a_store_fences_its_previous_writer()
     {
         await using var first = await OpenAsync();
         Assert.Equal(StoreWrite.Done, await PutAsync(first, 1));
@@ -255,7 +255,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_may_lose_what_it_acknowledged_may_have_once_it_was_restarted()
+    public async Task A_restart_of_a_server_that_may_lose_writes_is_reported_as_a_loss()
     {
         _options = _options with { AcceptPowerLoss = true };
         await using (var first = await OpenAsync())
@@ -308,7 +308,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     [InlineData("writer", "toystore 99 x 7", "newer Toystore")]
     [InlineData("data:16384", "x", "does not belong to it")]
     [InlineData("hints:7", "x", "does not belong to it")]
-    public async Task What_is_not_of_this_store_is_refused_and_left_alone(string name, string value, string problem)
+    public async Task Foreign_data_is_refused_and_left_alone(string name, string value, string problem)
     {
         await _server.AskAsync("SET", _options.Prefix + name, value);
         Assert.Contains(problem, (await Assert.ThrowsAsync<StoreException>(OpenAsync)).Message, StringComparison.Ordinal);

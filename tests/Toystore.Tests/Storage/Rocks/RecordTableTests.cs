@@ -14,7 +14,7 @@ public sealed class RecordTableTests : IDisposable
     public void Dispose() => _table.Clear();
 
     [Fact]
-    public void What_was_written_is_read_and_what_was_removed_is_forgotten()
+    public void Written_records_are_readable_and_removed_ones_are_gone()
     {
         Assert.Null(Read("k"));
         Write("k", "one");
@@ -77,7 +77,7 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
-    public void What_was_read_before_a_write_is_not_added_after_it()
+    public void A_record_read_before_a_write_is_not_cached_after_it()
     {
         var before = Miss("k");
         Write("k", new string('x', RecordTable.RecordBytesMax));

@@ -29,7 +29,7 @@ public sealed class ShardNamesTests : IDisposable
 
     // Otherwise an upgrade that is taken back, and then made again, would leave acknowledged keys out of listings.
     [Fact]
-    public async Task What_a_release_that_keeps_no_names_has_written_is_put_in_order()
+    public async Task Keys_written_by_a_release_without_the_name_index_are_indexed()
     {
         await using (var store = Open())
         {

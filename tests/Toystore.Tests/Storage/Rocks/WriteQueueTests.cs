@@ -5,7 +5,7 @@ namespace Toystore.Tests.Storage.Rocks;
 public sealed class WriteQueueTests
 {
     [Fact]
-    public void Beyond_its_bytes_it_refuses_until_some_are_given_back()
+    public void The_queue_refuses_writes_while_at_its_byte_limit()
     {
         var queue = new WriteQueue(bytesMax: 100, batchesMax: 10);
         Assert.True(queue.TryTake(60));
@@ -16,7 +16,7 @@ public sealed class WriteQueueTests
     }
 
     [Fact]
-    public void Beyond_its_batches_it_refuses_until_one_is_given_back()
+    public void The_queue_refuses_writes_while_at_its_batch_limit()
     {
         var queue = new WriteQueue(bytesMax: 100, batchesMax: 2);
         Assert.True(queue.TryTake(0));
@@ -27,7 +27,7 @@ public sealed class WriteQueueTests
     }
 
     [Fact]
-    public void A_batch_larger_than_all_its_bytes_is_let_in_alone()
+    public void A_batch_larger_than_the_byte_limit_is_let_in_alone()
     {
         var queue = new WriteQueue(bytesMax: 100, batchesMax: 10);
         Assert.True(queue.TryTake(1000));

@@ -25,20 +25,20 @@ public sealed class HelloTests
     }
 
     [Fact]
-    public void Without_a_common_version_they_may_not() => Says(Theirs with { VersionMin = 3, VersionMax = 4 }, "versions 3 to 4");
+    public void Nodes_without_a_common_version_refuse_each_other() => Says(Theirs with { VersionMin = 3, VersionMax = 4 }, "versions 3 to 4");
 
     [Fact]
-    public void A_node_of_another_cluster_may_not() =>
+    public void A_node_of_another_cluster_is_refused() =>
         Says(Theirs with { Cluster = new ClusterId(new Guid(1, 0, 0, new byte[8])) }, "cluster 00000001-");
 
     [Fact]
     public void A_node_that_is_no_member_may_greet_as_a_guest() => Assert.Null(Hello.Problem(Mine, Theirs with { Node = new NodeId(3) }));
 
     [Fact]
-    public void A_node_that_looks_for_another_may_not() => Says(Theirs with { Expected = new NodeId(4) }, "n2 expected n4 and found n1");
+    public void A_hello_meant_for_another_node_is_refused() => Says(Theirs with { Expected = new NodeId(4) }, "n2 expected n4 and found n1");
 
     [Fact]
-    public void A_node_that_is_not_who_was_looked_for_may_not() =>
+    public void An_answer_from_an_unexpected_node_is_refused() =>
         Assert.Contains(
             "correct the address of n7",
             Hello.Problem(Mine with { Expected = new NodeId(7) }, Theirs),
@@ -46,14 +46,14 @@ public sealed class HelloTests
         );
 
     [Fact]
-    public void A_node_with_the_same_id_may_not() => Says(Theirs with { Node = new NodeId(1) }, "Two nodes call themselves n1");
+    public void A_node_with_the_same_id_is_refused() => Says(Theirs with { Node = new NodeId(1) }, "Two nodes call themselves n1");
 
     [Fact]
-    public void Different_topologies_under_one_epoch_may_not() =>
+    public void Different_topologies_under_one_epoch_are_refused() =>
         Says(Theirs with { Fingerprint = 98 }, "different topologies under the same epoch 7.3");
 
     [Fact]
-    public void Different_topologies_under_different_epochs_may() =>
+    public void Different_topologies_under_different_epochs_are_accepted() =>
         Assert.Null(Hello.Problem(Mine, Theirs with { Fingerprint = 98, Epoch = new Epoch(7, 4) }));
 
     private static void Says(Hello theirs, string what) => Assert.Contains(what, Hello.Problem(Mine, theirs), StringComparison.Ordinal);
