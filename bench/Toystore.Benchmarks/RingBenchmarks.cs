@@ -34,7 +34,7 @@ public class RingBenchmarks
     }
 
     [Benchmark]
-    public NodeId FirstOwner() => _ring.Owners(NextSlot())[0];
+    public NodeId Leader() => _ring.Owners(NextSlot())[0];
 
     [Benchmark]
     public ulong OwnersAndOneStandIn()

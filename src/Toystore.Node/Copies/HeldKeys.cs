@@ -19,7 +19,7 @@ namespace Toystore.Node.Copies;
 internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
 {
     private const int StripeCount = 16; // few, so that a batch finds their tables in the processor's cache
-    private const int WaitsMax = 5; // of a new hold, while this node's disk is busy with a write of its key
+    private const int WaitsMax = 5; // how often a new hold waits while this node's disk is busy with a write of its key
     private const int SlowWriteWaitsMax = 4; // the age up to which a notice may be that of a slow write
 
     private readonly Stripe[] _stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new Stripe())];

@@ -109,7 +109,7 @@ internal sealed partial class Coordinator
         {
             if (owners[position] != owner)
             {
-                gathering.Holds(position); // as many as are needed do
+                gathering.Holds(position); // enough owners hold it already
             }
         }
 

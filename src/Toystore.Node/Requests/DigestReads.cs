@@ -17,7 +17,7 @@ namespace Toystore.Node.Requests;
 internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot cluster)
 {
     private BatchCalls? _questions;
-    private Deadline? _earliest; // of a read that leaves time for a second try
+    private Deadline? _earliest; // the earliest deadline that leaves time for a second try
 
     /// <summary>The number of questions to other owners.</summary>
     public int Questions => _questions?.Count ?? 0;

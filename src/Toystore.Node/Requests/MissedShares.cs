@@ -32,7 +32,7 @@ internal sealed class MissedShares(
 {
     private const int UnderwayMax = 1024;
     private const long BytesMax = 32L << 20;
-    private const long WaitingBytesMax = 16L << 20; // and as many that have waited, and are being kept
+    private const long WaitingBytesMax = 16L << 20; // as many again may be on their way to the disk
     private const int KeptAtOnce = 128;
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 

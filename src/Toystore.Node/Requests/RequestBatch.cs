@@ -31,12 +31,12 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     public const int SentValueBytesMax = 1024;
 
     private const int NoQuestion = -1;
-    private const int ReadsAfterRefusal = 200; // that are not asked for in a batch, after an owner could not answer one from memory
+    private const int ReadsAfterRefusal = 200; // reads that skip batching after an owner could not answer one from memory
 
     private static readonly WriteOutcome TooLate = Refusals.Transient("The node could not begin in time; nothing was written.");
 
     private readonly List<PlainRead> _reads = [];
-    private readonly List<int> _places = []; // of the writes: the number in _writes, or the complement of that in _forwarded
+    private readonly List<int> _places = []; // for each write, its index in _writes, or the complement of its index in _forwarded
     private readonly BatchedWrites _writes = new(parts, coordinator, durability ?? parts.Limits.Durability);
     private BatchCalls? _questions; // null if no other owner has to be asked first
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy

@@ -49,7 +49,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
         };
 
     /// <summary>Checks that the caller has a right, and logs a refusal.</summary>
-    /// <exception cref="NotAllowedException">It has not.</exception>
+    /// <exception cref="NotAllowedException">The caller lacks the right.</exception>
     public void Require(Right right)
     {
         if (Permit?.May(right) != true)
@@ -95,7 +95,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
     }
 
     /// <summary>Checks that the caller has a right for a channel, and logs a refusal.</summary>
-    /// <exception cref="NotAllowedException">It has not.</exception>
+    /// <exception cref="NotAllowedException">The caller lacks the right.</exception>
     public void RequireChannel(Right right, byte[] channel)
     {
         if (Permit?.MayUseChannel(right, channel) != true)

@@ -28,7 +28,7 @@ internal static class CounterMutations
             ),
             new(
                 "share-dropped-before-floor",
-                "A share is forgotten as soon as a step has taken it in.",
+                "A share is forgotten as soon as an atomic operation has absorbed it.",
                 new Edit(
                     Counter,
                     "share.TakenAt > floor || share.EndsAt > floor.Physical",

@@ -57,7 +57,7 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
             await UntilAsync(Convergence.Bound, counter => ReadAsync(client, counter));
         }
 
-        await UntilAsync(Convergence.Bound, counter => StepAsync(client, counter));
+        await UntilAsync(Convergence.Bound, counter => AddNothingAsync(client, counter));
         await UntilAsync(bound + plan.ShareTime, counter => FoldAsync(client, counter));
     }
 
@@ -100,22 +100,22 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
     }
 
     private async Task<string?> FoldAsync(CounterClient client, SharedCounter counter) =>
-        await StepAsync(client, counter)
+        await AddNothingAsync(client, counter)
         ?? (
             counter.Versions[^1].Stored.Sibling.Kind == ValueKind.Bytes
                 ? null
-                : $"a step does not make a plain value of {counter.Key}: {Holdings(counter)}."
+                : $"an atomic operation does not make a plain value of {counter.Key}: {Holdings(counter)}."
         );
 
-    private async Task<string?> StepAsync(CounterClient client, SharedCounter counter)
+    private async Task<string?> AddNothingAsync(CounterClient client, SharedCounter counter)
     {
-        var step = await client.SendAsync(CountKind.AddNothing, counter, history.Ledger.OwnersOf(counter.Key).First());
-        if (step.Told != Told.Done)
+        var added = await client.SendAsync(CountKind.AddNothing, counter, history.Ledger.OwnersOf(counter.Key).First());
+        if (added.Told != Told.Done)
         {
-            return $"{step}.";
+            return $"{added}.";
         }
 
-        Judge(counter, step);
+        Judge(counter, added);
         return null;
     }
 

@@ -7,7 +7,7 @@ namespace Toystore.Tests.Server.Resp;
 /// <summary>Atomic operations and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
 public sealed class SlotQueueTests : IAsyncLifetime
 {
-    private const int Steps = 20;
+    private const int IncrementCount = 20;
 
     private readonly FaultyStore _store = new(new MemoryStore());
     private ToystoreNode _node = null!;
@@ -30,7 +30,7 @@ public sealed class SlotQueueTests : IAsyncLifetime
     {
         await using var client = _server.Connect();
         await SendWhileHeldAsync(client, $"{Increments("k")}; EXPIRE k 100; SET last 1", "last");
-        Assert.Equal($"{Counts()}; :1; +OK", await RepliesAsync(client, Steps + 2));
+        Assert.Equal($"{Counts()}; :1; +OK", await RepliesAsync(client, IncrementCount + 2));
         Assert.InRange(WritesOf("k"), 1, 2);
     }
 
@@ -42,8 +42,8 @@ public sealed class SlotQueueTests : IAsyncLifetime
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync($"TOY.CONSISTENCY {quorums}"));
         await SendWhileHeldAsync(client, $"MULTI; SET {key} 0; EXEC; {Increments(key)}", key);
-        Assert.Equal($"+OK; +QUEUED; [+OK]; {Counts()}", await RepliesAsync(client, 3 + Steps));
-        Assert.Equal(1 + Steps, WritesOf(key));
+        Assert.Equal($"+OK; +QUEUED; [+OK]; {Counts()}", await RepliesAsync(client, 3 + IncrementCount));
+        Assert.Equal(1 + IncrementCount, WritesOf(key));
     }
 
     // The store of this door has no keys, so only the queue finds any.
@@ -129,9 +129,9 @@ public sealed class SlotQueueTests : IAsyncLifetime
         Assert.Equal("[message news 1]; [message news 2]; [message news 3]", await RepliesAsync(listener, 3));
     }
 
-    private static string Increments(string key) => string.Join("; ", Enumerable.Repeat($"INCR {key}", Steps));
+    private static string Increments(string key) => string.Join("; ", Enumerable.Repeat($"INCR {key}", IncrementCount));
 
-    private static string Counts() => string.Join("; ", Enumerable.Range(1, Steps).Select(static count => $":{count}"));
+    private static string Counts() => string.Join("; ", Enumerable.Range(1, IncrementCount).Select(static count => $":{count}"));
 
     private static string Lines(string requests) => requests.Replace("; ", "\r\n", StringComparison.Ordinal) + "\r\n";
 

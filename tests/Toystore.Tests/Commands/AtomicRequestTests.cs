@@ -3,7 +3,7 @@ using Toystore.Commands;
 namespace Toystore.Tests.Commands;
 
 /// <summary>Which writes to sorted sets and to the bits of strings are refused on the smaller side of a partition.</summary>
-public sealed class StepRequestTests
+public sealed class AtomicRequestTests
 {
     [Theory]
     [InlineData("ZADD k NX 1 m")]
