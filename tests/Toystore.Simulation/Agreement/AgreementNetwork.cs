@@ -8,9 +8,9 @@ using Toystore.Simulation.Chances;
 namespace Toystore.Simulation.Agreement;
 
 /// <summary>
-/// What lies between the members of a <see cref="TopologyWorld"/>: each message takes a while that chance decides, and its bytes leave one
-/// after the other through the sender's one line. Packets that are lost are sent again, as TCP does: in the middle of a message that takes
-/// another way there and back, at its end 200 ms, then twice as long. A member that is down does not even refuse.
+/// The network of a <see cref="TopologyWorld"/>. Each message has a random delay, and shares its sender's bandwidth. Lost packets are
+/// retransmitted as in TCP: after a round trip in the middle of a message, and at its end after 200 ms, doubling each time. A member that
+/// is down drops messages silently.
 /// </summary>
 /// <param name="chance">Decides delays and losses.</param>
 /// <param name="time">The clock of the world.</param>
@@ -25,7 +25,7 @@ internal sealed class AgreementWires(Chance chance, TimeProvider time)
     /// <summary>The longest time that a message is under way, besides its bytes; the shortest is a fifth of it.</summary>
     public TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>What a member's line carries each second.</summary>
+    /// <summary>Each member's bandwidth.</summary>
     public double BytesPerSecond { get; set; } = 125e6;
 
     /// <summary>How often a packet is lost: 0 to less than 1.</summary>
@@ -37,7 +37,7 @@ internal sealed class AgreementWires(Chance chance, TimeProvider time)
 
     public AgreementNetwork? To(NodeId node) => _ends.GetValueOrDefault(node);
 
-    /// <summary>Passes when a message has arrived.</summary>
+    /// <summary>Completes when a message has arrived.</summary>
     public Task CarryAsync(AgreementNetwork from, int bytes)
     {
         var whole = bytes + HeadBytes;

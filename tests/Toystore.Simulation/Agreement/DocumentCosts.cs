@@ -11,14 +11,12 @@ using Toystore.Node.Peers;
 
 namespace Toystore.Simulation.Agreement;
 
-/// <summary>
-/// What a member does with each document that it learns, in processor time of the real machine, its garbage collector's included.
-/// </summary>
+/// <summary>Measures the real CPU time that a member spends on each new topology, including garbage collection.</summary>
 internal static class DocumentCosts
 {
     private const int Times = 20;
 
-    /// <summary>Measures with the document of a cluster of so many members to which one more has come.</summary>
+    /// <summary>Measures the topology of a cluster of the given size after one more member has joined.</summary>
     public static void Run(TextWriter output, int members)
     {
         var before = TopologyWorld.Founded(members);

@@ -2,7 +2,7 @@ using Toystore.Core;
 
 namespace Toystore.Simulation.Agreement;
 
-/// <summary>What becomes of one change in a large cluster.</summary>
+/// <summary>The propagation times and costs of one change in a large cluster.</summary>
 /// <param name="Chosen">From the start of the node that joins until somebody has the topology with it.</param>
 /// <param name="Half">Until half of those who run have it.</param>
 /// <param name="Most">Until 99 % have it.</param>
@@ -11,8 +11,7 @@ namespace Toystore.Simulation.Agreement;
 /// <param name="Messages">Sent by each member meanwhile, on average.</param>
 /// <param name="Bytes">Sent by each member meanwhile, on average.</param>
 /// <param name="BytesMax">Sent by the one that sent the most.</param>
-/// <param name="Processor">Of the real machine for each member: everything that the agreement on a topology does, and its part of the
-/// simulation.</param>
+/// <param name="Processor">Real CPU time per member, including its part of the simulation.</param>
 internal readonly record struct ChangeFigures(
     TimeSpan Chosen,
     TimeSpan Half,
@@ -39,7 +38,7 @@ internal sealed record JoinTrouble(string Name)
     public TimeSpan Latency { get; init; } = TimeSpan.FromMilliseconds(2);
 }
 
-/// <summary>How a topology gets around, by experiments in virtual time.</summary>
+/// <summary>How a topology spreads, measured in virtual time.</summary>
 internal static class JoinMeasures
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
@@ -58,7 +57,7 @@ internal static class JoinMeasures
                 await gone.Network.DisposeAsync();
             }
 
-            // So that they are in the middle of what they do all the time.
+            // Let the periodic background work reach a steady state.
             await world.PassAsync(TimeSpan.FromSeconds(5));
             var before = world.Members.ToDictionary(member => member.Id, member => (member.Network.Messages, member.Network.Bytes));
             var (began, passed) = (Environment.CpuUsage.TotalTime, TimeSpan.Zero);

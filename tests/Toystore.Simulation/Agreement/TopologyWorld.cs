@@ -15,8 +15,8 @@ namespace Toystore.Simulation.Agreement;
 internal sealed record AgreementMember(NodeId Id, AgreementNetwork Network, TopologyAgreement Agreement);
 
 /// <summary>
-/// The parts of many nodes that agree on the topology, in virtual time, on one thread: a cluster that was founded long ago. Made for large
-/// numbers; whole nodes are in <see cref="Worlds.World"/>. The same seed runs the same way.
+/// Simulates only the topology agreement of an established cluster, in virtual time and on one thread. Made for large numbers; whole nodes
+/// are in <see cref="Worlds.World"/>. The same seed runs the same way.
 /// </summary>
 internal sealed class TopologyWorld
 {
@@ -32,13 +32,13 @@ internal sealed class TopologyWorld
         Wires = new AgreementWires(Chance.For(seed, "wires"), _time);
     }
 
-    /// <summary>What lies between them.</summary>
+    /// <summary>The network between the members.</summary>
     public AgreementWires Wires { get; }
 
     /// <summary>Everybody who was started, newcomers at the end.</summary>
     public List<AgreementMember> Members { get; } = [];
 
-    /// <summary>Runs a scenario with a cluster of so many that have the same topology, and run.</summary>
+    /// <summary>Runs a scenario on a running cluster whose members all have the same topology.</summary>
     public static void Run(ulong seed, int members, Func<TopologyWorld, Task> scenario)
     {
         var topology = Founded(members);
@@ -69,7 +69,7 @@ internal sealed class TopologyWorld
     public static Topology Founded(int members) =>
         Topology.Found(Cluster, [.. Enumerable.Range(1, members).Select(Nobody)], new Quorums(3, 2, 2), []);
 
-    /// <summary>A member that nobody needs to know more of.</summary>
+    /// <summary>Returns a placeholder member.</summary>
     public static Member Nobody(int number) =>
         new(new NodeId((ulong)number), new Endpoint($"10.{number >> 16}.{(number >> 8) & 255}.{number & 255}", 7000))
         {

@@ -19,10 +19,10 @@ internal sealed class Chance(ulong seed) : Random
 
     public ulong NextUInt64() => Mix(_state += 0x9e3779b97f4a7c15);
 
-    /// <summary>True that often: 0 never, 1 always.</summary>
+    /// <summary>Returns true with the given probability.</summary>
     public bool Hits(double probability) => NextDouble() < probability;
 
-    /// <summary>One of these.</summary>
+    /// <summary>Picks a random item.</summary>
     public T Pick<T>(IReadOnlyList<T> things) => things[Next(things.Count)];
 
     /// <summary>A span between these two.</summary>

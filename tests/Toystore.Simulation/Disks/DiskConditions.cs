@@ -3,15 +3,15 @@ using Toystore.Simulation.Scheduling;
 namespace Toystore.Simulation.Disks;
 
 /// <summary>
-/// How a disk does at the moment. Everything may be changed at any time, from the world, and holds for what happens from then on; outlives
-/// the lives on it. By default a healthy SSD.
+/// A disk's current speed and faults. They may change at any time, apply from then on, and outlive the disk's processes. The default is a
+/// healthy SSD.
 /// </summary>
 internal sealed class DiskConditions
 {
     private readonly List<(Life Life, Action Run)> _heldReads = [];
     private readonly List<(Life Life, Action Run)> _heldWrites = [];
 
-    /// <summary>What a read takes that memory does not answer, and a page of a scan.</summary>
+    /// <summary>The latency of an uncached read, and of a page of a scan.</summary>
     public Latency Read { get; set; } = Latency.Microseconds(50);
 
     /// <summary>What it takes to hand a group of writes to the operating system.</summary>
@@ -40,7 +40,7 @@ internal sealed class DiskConditions
     /// </summary>
     public double FailedWritesStay { get; set; } = 0.5;
 
-    /// <summary>What room is left. What is refused for want of room is taken again as soon as there is some.</summary>
+    /// <summary>The free space. Writes are accepted again as soon as there is some.</summary>
     public Room Room { get; set; }
 
     /// <summary>True: the file system takes no writes.</summary>
@@ -74,10 +74,10 @@ internal sealed class DiskConditions
         }
     }
 
-    /// <summary>True if reads hang; what is given is then run when they no longer do.</summary>
+    /// <summary>Returns true if reads hang. The action then runs when they resume.</summary>
     public bool HoldRead(Life life, Action run) => Hold(ReadsHang, _heldReads, life, run);
 
-    /// <summary>True if writes hang; what is given is then run when they no longer do.</summary>
+    /// <summary>Returns true if writes hang. The action then runs when they resume.</summary>
     public bool HoldWrite(Life life, Action run) => Hold(WritesHang, _heldWrites, life, run);
 
     private static bool Hold(bool hangs, List<(Life Life, Action Run)> held, Life life, Action run)

@@ -3,18 +3,18 @@ using Toystore.Storage;
 namespace Toystore.Simulation.Disks;
 
 /// <summary>
-/// Hears of all that becomes of what is on a disk, as it happens. A batch that lies in several shards is heard of part by part; a dropped
-/// slot is a batch that deletes what was in it.
+/// Observes every change to a disk as it happens. A batch that spans shards is reported one part at a time, and a dropped slot as a batch
+/// of deletes.
 /// </summary>
 internal interface IDiskWatch
 {
     /// <summary>
-    /// A batch has become visible (<paramref name="synced"/> is false), or is on the platter now: then it is called again, or for the first
-    /// time if both happen at once. What was in the log of a life that ended becomes visible when that ends.
+    /// Called when a batch becomes visible (<paramref name="synced"/> is false) and when it is synced, or once if both happen together. The
+    /// rest of a process's log becomes visible when that process ends.
     /// </summary>
     void Written(SimulatedDisk disk, StoreBatch batch, bool synced);
 
-    /// <summary>A batch that was visible, and not on the platter, went with the power.</summary>
+    /// <summary>Called when a power loss discards a batch that was visible but not synced.</summary>
     void Lost(SimulatedDisk disk, StoreBatch batch) { }
 
     /// <summary>A record on the platter was damaged.</summary>

@@ -2,7 +2,7 @@ using Toystore.Simulation.Chances;
 
 namespace Toystore.Simulation.Disks;
 
-/// <summary>How long a disk takes for one thing: at least so long, and on average so much more, exponentially distributed.</summary>
+/// <summary>The latency of a disk operation: a minimum, plus an exponentially distributed extra with the given mean.</summary>
 internal readonly record struct Latency(TimeSpan Least, TimeSpan More)
 {
     /// <summary>One of that many microseconds at least, and twice that on average.</summary>

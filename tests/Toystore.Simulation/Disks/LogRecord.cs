@@ -12,7 +12,7 @@ internal sealed class LogPart(StoreBatch? batch, StorePlace place = default)
     public StorePlace Place => place;
 }
 
-/// <summary>What was written to a log at once: all of it is there after a failure, or nothing.</summary>
+/// <summary>An atomic log record: a failure keeps all of it or none.</summary>
 internal sealed class LogRecord(IReadOnlyList<LogPart> parts)
 {
     private const int HeaderBytes = 19;

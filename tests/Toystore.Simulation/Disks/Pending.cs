@@ -4,9 +4,8 @@ using Toystore.Simulation.Scheduling;
 namespace Toystore.Simulation.Disks;
 
 /// <summary>
-/// An answer that comes later. Nobody is called back from inside of whoever answers: an awaiter goes on in its own context, when its turn
-/// comes, and never on another thread. If the life is over it is never answered. As with the answers of a real store, it may be taken only
-/// once.
+/// The pending result of a store call. The awaiter resumes later in its own context, never inline or on another thread, and not at all if
+/// its process has ended. As with a real store, the result can be read only once.
 /// </summary>
 internal sealed class Pending<T>(Life life) : IValueTaskSource<T>
 {

@@ -6,7 +6,7 @@ internal enum Room
     /// <summary>Enough.</summary>
     Enough,
 
-    /// <summary>Less than the store's reserve: it takes only what makes room, and what the node knows of itself.</summary>
+    /// <summary>Less than the reserve: the store accepts only system records and writes that free space.</summary>
     Reserve,
 
     /// <summary>So little that it takes nothing.</summary>

@@ -6,8 +6,8 @@ using Toystore.Storage.Memory;
 namespace Toystore.Simulation.Disks;
 
 /// <summary>
-/// What outlives a process, and what outlives a power loss. As in <see cref="RocksDbStore"/> slots are dealt over shards, each with a log;
-/// a log has a part that is on the platter and a tail that only the operating system has.
+/// A disk that models which writes survive a crash, and which a power loss. As in <see cref="RocksDbStore"/>, slots are spread over shards,
+/// each with a log. A log has a synced part (on the <em>platter</em>) and a tail that only the operating system has.
 /// <code>
 /// log of a shard   [ a | b | c ][ d | e | f ]
 ///                    platter      tail          a sync moves the whole tail to the platter
@@ -63,7 +63,7 @@ internal sealed class SimulatedDisk
     /// <summary>How many writes would be lost at most if power went now.</summary>
     public int Unsynced => _tails.Sum(tail => tail.Sum(record => record.Parts.Count));
 
-    /// <summary>From now on this one hears of everything.</summary>
+    /// <summary>Registers an observer.</summary>
     public void Watch(IDiskWatch watch) => _watches.Add(watch);
 
     /// <summary>
@@ -97,9 +97,7 @@ internal sealed class SimulatedDisk
     /// <summary>Keeps a backup under a name. False if there is one of that name.</summary>
     public bool TryCheckpoint(string directory) => _checkpoints.TryAdd(directory, Snapshot());
 
-    /// <summary>
-    /// Power goes: what is on the platter stays, and of each tail a part from its beginning. Call it when the life is over.
-    /// </summary>
+    /// <summary>Cuts the power, which keeps the synced data and a prefix of each tail. Call it after the process has ended.</summary>
     /// <param name="chance">Decides how much.</param>
     /// <param name="refuses">How often (0 to 1) a tail of at least two records is left damaged before its end, so that the store refuses to
     /// open.</param>
@@ -276,7 +274,7 @@ internal sealed class SimulatedDisk
         return flipped;
     }
 
-    // The ends are where mistakes show: none and all of it are drawn often, else the log is cut at any of its bytes.
+    // Bugs show at the extremes, so often keep none or all of the tail. Otherwise cut it at a random byte.
     private static int Survivors(List<LogRecord> tail, Chance chance)
     {
         var draw = chance.Next(4);

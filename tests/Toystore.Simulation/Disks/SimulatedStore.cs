@@ -10,8 +10,8 @@ using Toystore.Storage.Memory;
 namespace Toystore.Simulation.Disks;
 
 /// <summary>
-/// The store of one life on a <see cref="SimulatedDisk"/>: does what <see cref="RocksDbStore"/> does, as well or as badly as the conditions
-/// of the disk are, in the time of the world. When the life is over nothing of it happens any more, and nobody is answered.
+/// One process's store on a <see cref="SimulatedDisk"/>. It behaves like <see cref="RocksDbStore"/>, in virtual time and under the disk's
+/// conditions. Pending calls never complete once the process has ended.
 /// </summary>
 internal sealed class SimulatedStore : IStore
 {

@@ -236,7 +236,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
         Settle(_group, trouble);
     }
 
-    // Nothing of the writer's is under way any more when callers are answered: one of them may write again.
+    // Finish the writer's own work before answering, since a caller may write again at once.
     private void Settle(List<WritePart> parts, StoreWrite outcome)
     {
         if (life.IsOver)
@@ -260,7 +260,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
 
     private void TryRecover()
     {
-        // A disk that failed otherwise is not trusted again before a person looked.
+        // After any other failure, the disk is not trusted until an operator intervenes.
         var mayWrite =
             Trouble is StoreWrite.Full or StoreWrite.ReadOnly
             && !conditions.IsReadOnly
@@ -293,6 +293,6 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
         _closed.TrySetResult();
     }
 
-    // Not if the life is over by then.
+    // Schedules an action, which is dropped if the process ends first.
     private void Then(TimeSpan delay, Action step) => life.Loop.After(delay, life, step);
 }

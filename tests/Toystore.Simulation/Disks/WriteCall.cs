@@ -16,7 +16,7 @@ internal sealed class WriteCall
     private WriteCall(Life life, int parts, Action<WriteCall> settled) =>
         (_answer, _parts, _settled) = (new Pending<StoreWrite>(life), parts, settled);
 
-    /// <summary>What it takes of the bound on what waits.</summary>
+    /// <summary>The bytes that it counts against the queue limit.</summary>
     public long Bytes { get; private init; }
 
     public Durability Durability { get; private init; }
@@ -62,7 +62,7 @@ internal sealed class WriteCall
             return;
         }
 
-        // Part done and part refused is neither: all the caller may be told is that it is not known.
+        // A call that is partly done and partly refused has an unknown outcome.
         _settled(this);
         _answer.Set(_failed || (_refused != StoreWrite.Done && _done) ? StoreWrite.Failed : _refused);
     }

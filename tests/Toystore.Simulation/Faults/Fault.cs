@@ -137,7 +137,7 @@ internal sealed record Fault(int Number, TimeSpan At, TimeSpan Lasts, FaultKind 
                 or FaultKind.DiskWriteErrors
                 or FaultKind.DiskReadErrors;
 
-    /// <summary>In a line.</summary>
+    /// <summary>Describes the fault in one line.</summary>
     public override string ToString()
     {
         var where =

@@ -8,8 +8,8 @@ using Toystore.Storage;
 namespace Toystore.Simulation.Faults;
 
 /// <summary>
-/// Makes a schedule of faults come to pass. Wires and disks are as bad as all faults that last at the moment make them together; a machine
-/// is down as long as any fault keeps it down.
+/// Injects a schedule of faults. Overlapping faults of a wire or a disk combine, and a machine stays down as long as any fault keeps it
+/// down.
 /// </summary>
 internal sealed class FaultDriver
 {
@@ -27,10 +27,10 @@ internal sealed class FaultDriver
         Refresh();
     }
 
-    /// <summary>How many faults have come to pass.</summary>
+    /// <summary>The number of faults injected so far.</summary>
     public int Begun { get; private set; }
 
-    /// <summary>Lets the faults of a schedule come when their time has come.</summary>
+    /// <summary>Schedules each fault for its start time.</summary>
     public void Schedule(IReadOnlyList<Fault> faults)
     {
         foreach (var fault in faults)
@@ -251,7 +251,7 @@ internal sealed class FaultDriver
         await node.StartAsync();
     }
 
-    // Until it has lasted long enough, or everything is mended.
+    // Waits until the fault's duration is over, or all faults are ended.
     private async Task LastAsync(Fault fault)
     {
         var until = _world.Loop.Now + fault.Lasts.Ticks;

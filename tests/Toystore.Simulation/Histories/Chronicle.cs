@@ -5,7 +5,7 @@ using Toystore.Node.Cluster;
 
 namespace Toystore.Simulation.Histories;
 
-/// <summary>The topologies of a cluster that changes, as they come to lie on its disks, each after the one that it follows from.</summary>
+/// <summary>The sequence of a changing cluster's topologies, recorded as they reach its disks.</summary>
 internal sealed class Chronicle(NodeSetup founded)
 {
     private const int ReadMax = 8;
@@ -16,10 +16,10 @@ internal sealed class Chronicle(NodeSetup founded)
     private readonly HashSet<ulong> _abandoned = []; // lineages that somebody has forced another one in the place of
     private Decree? _newest;
 
-    /// <summary>Who owns what by the newest.</summary>
+    /// <summary>The ring of the newest topology.</summary>
     public Ring Ring { get; private set; } = founded.Ring;
 
-    /// <summary>Who decides on the next one.</summary>
+    /// <summary>The acceptors of the next topology.</summary>
     public IReadOnlyList<NodeId> Acceptors =>
         _newest is { } newest ? [.. newest.Acceptors.ToArray().Select(acceptor => acceptor.Node)] : [];
 
@@ -35,7 +35,7 @@ internal sealed class Chronicle(NodeSetup founded)
     /// <summary>Slots in which a client has written.</summary>
     public HashSet<Slot> Full { get; } = [];
 
-    /// <summary>What a decree says, read once for all nodes: it takes longer than all else that they do with one.</summary>
+    /// <summary>Decodes a decree once for all nodes, since decoding dominates the cost of handling it.</summary>
     public Edition? Read(Decree decree, Func<Edition?> read)
     {
         foreach (var (known, says) in _read)
@@ -57,8 +57,8 @@ internal sealed class Chronicle(NodeSetup founded)
     }
 
     /// <summary>
-    /// A decree that was on no disk before, and the one that it follows; null if it says what was so already. A forced one may follow an
-    /// earlier one than the newest: what only those had who are lost was never so.
+    /// Records a new decree, and returns the rings before and after it; null if nothing changes. A forced decree may follow an older one
+    /// than the newest, which discards the topologies that only lost members had.
     /// </summary>
     public (Ring Before, Ring After)? Learn(Decree decree)
     {

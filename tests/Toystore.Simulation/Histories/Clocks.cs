@@ -1,6 +1,6 @@
 namespace Toystore.Simulation.Histories;
 
-/// <summary>What the wall clocks of the nodes have said: they disagree, and what has expired for one has not for another.</summary>
+/// <summary>Tracks the nodes' wall clocks. They disagree, so a value may have expired for only some nodes.</summary>
 internal sealed class Clocks(IClusterUnderTest cluster)
 {
     /// <summary>The latest time that any of them has shown.</summary>
@@ -12,7 +12,7 @@ internal sealed class Clocks(IClusterUnderTest cluster)
     /// <summary>When one of them was last set.</summary>
     public long LastSet { get; private set; }
 
-    /// <summary>Looks at all of them; by node.</summary>
+    /// <summary>Reads all clocks, indexed by node.</summary>
     public DateTimeOffset[] Look()
     {
         var now = new DateTimeOffset[cluster.Nodes];

@@ -30,7 +30,7 @@ internal enum CommandKind
     /// <summary>PEXPIRE.</summary>
     Expire,
 
-    /// <summary>A delete of the key alone, as any door but that of Redis sends it.</summary>
+    /// <summary>A delete of the key alone, as over HTTP or .NET.</summary>
     PlainDelete,
 
     /// <summary>A string in the place of the collection.</summary>

@@ -19,5 +19,5 @@ internal enum DiskLoss
     Garbled,
 }
 
-/// <summary>That a node's disk lost what it knew of a write.</summary>
+/// <summary>A disk's loss of a write.</summary>
 internal readonly record struct Loss(long Moment, int Node, DiskLoss How);

@@ -9,9 +9,7 @@ internal sealed partial class DotLedger
     /// <summary>True if a node was a member and is none any more.</summary>
     public bool IsRetired(int node) => _retired.Contains(node);
 
-    /// <summary>
-    /// A node is a member no more. Gives a key of which it still had something, for itself or for others; null if it had nothing.
-    /// </summary>
+    /// <summary>Marks a node as a former member. Returns a key that it still had a copy or a hint of; null if there is none.</summary>
     public Key? Retire(int node)
     {
         var moment = tick();
@@ -40,7 +38,7 @@ internal sealed partial class DotLedger
         return left;
     }
 
-    // It may not have heard yet. Whoever counts on it counts on a disk that is lost.
+    // The node may not know yet that it was removed. Anything that it still stores counts as lost.
     private void Outlive(int node, StoreBatch batch)
     {
         foreach (var change in batch.Changes)

@@ -8,19 +8,16 @@ using Toystore.Storage;
 
 namespace Toystore.Simulation.Histories;
 
-/// <summary>
-/// What lies on which disk: heard of every write to a disk, it knows where each dot is, and which disks lost it through no fault of their
-/// node.
-/// </summary>
+/// <summary>Observes every disk write, to track where each dot is stored, and which disks lost it to an injected fault.</summary>
 /// <remarks>
-/// This is the one place where the promises are relaxed. A promise holds "while fewer than W of the replicas that acknowledged lose their
-/// disks", so each disk that lost a write - wiped, rolled back, cut off before it had synced, garbled - is one owner less that is known to
-/// hold it (<see cref="Lost"/>), and a read still has to show it only if R and what is left overlap. Two exceptions: what was promised to
-/// be on the disk does not go in a power cut; and an owner that was wiped, lost what was not synced, or has a garbled record says that it
-/// does not know until it was given everything back, so that one alone changes nothing for what W owners held when the client was told
-/// (what is lost between an owner's answer and that moment can be given back without the write; docs/decisions/0007). One whose disk was
-/// rolled back does not always find out, and not at once (docs/protocols/floors.md, rule 20). An owner that could not read its record and
-/// wrote over it (docs/decisions/0007) says so too, by the flag of the new one: to be treated as garbled.
+/// This is the only place that relaxes the guarantees. They hold "while fewer than W of the replicas that acknowledged lose their disks".
+/// So each disk that loses a write to a wipe, a rollback, a power cut or corruption counts as one holder fewer (<see cref="Lost"/>), and a
+/// read must show the write only if R still overlaps with the rest. There are two exceptions. First, a power cut does not excuse losing a
+/// write that had to be synced. Second, an owner that was wiped, lost unsynced writes or has a corrupt record does not count for reads
+/// until it is refilled. One such loss therefore excuses nothing if W owners held the write when the client was answered; a loss before
+/// that moment can be refilled without the write (docs/decisions/0007). A rollback is not always detected, nor at once
+/// (docs/protocols/floors.md, rule 20). A record that was written over an unreadable one is flagged as incomplete, and is treated as
+/// corrupt.
 /// </remarks>
 internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> tick)
 {
@@ -65,7 +62,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         _visible.GetValueOrDefault((node, key), HeldRecord.Nothing).Under(FloorOf(node, Slot.Of(key)));
 
     /// <summary>
-    /// What a node has of a key on the platter; where that was damaged under a newer version that is not there yet, the newer version.
+    /// Returns a node's synced copy of a key. If that is damaged and there is a newer unsynced version, returns that one.
     /// </summary>
     public HeldRecord Synced(int node, Key key) => Synced(node, key, FloorOf(node, Slot.Of(key)));
 
@@ -78,8 +75,8 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         ).Under(floor);
 
     /// <summary>
-    /// The floor of a slot on a node's platter; 0 if there is none, or it is lost. One that is on its way there binds nobody, and may go
-    /// with the power.
+    /// The floor of a slot on a node's platter; 0 if there is none, or it is lost. An unsynced floor does not count, since a power cut may
+    /// discard it.
     /// </summary>
     public HybridTime FloorOf(int node, Slot slot) =>
         _floors.TryGetValue((node, slot.Index / FloorRecords.SlotsOfARow), out var row)
@@ -110,7 +107,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     }
 
     /// <summary>
-    /// Those who may have taken a write as owners: these, and where slots move everybody, since whoever asked may have gone by another
+    /// Returns the nodes that may have stored a write as owners. If slots move, that is every node, since the sender may have used another
     /// topology.
     /// </summary>
     public IEnumerable<int> HoldersOf(Key key) => cluster.Chronicle is null ? OwnersOf(key) : Enumerable.Range(0, cluster.Nodes);
@@ -184,13 +181,13 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         }
     }
 
-    /// <summary>What was lost of a dot where it was kept for owners.</summary>
+    /// <summary>Returns the losses of hints that held a dot.</summary>
     public IReadOnlyList<Loss> HintLossesOf(Dot dot) => _hintLosses.GetValueOrDefault(dot) ?? [];
 
     /// <summary>True if anything is kept for an owner anywhere.</summary>
     public bool AnyHints => _hints.Count > 0;
 
-    /// <summary>What is kept where, for a person.</summary>
+    /// <summary>A readable list of the hints and their holders.</summary>
     public string Hints =>
         string.Join(
             "; ",
@@ -306,14 +303,14 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     }
 
     /// <summary>
-    /// How many owners fewer than <paramref name="fact"/> says are sure to know of these dots, because of what happened to their disks
-    /// since.
+    /// Returns the number of the holders in <paramref name="fact"/> that no longer count for these dots, because of disk faults since.
     /// </summary>
-    /// <param name="dots">Which.</param>
+    /// <param name="dots">The dots to check.</param>
     /// <param name="fact">Who was known to hold them, and since when.</param>
     /// <param name="key">Of which key.</param>
-    /// <param name="saysSo">True for what a read sees, to which an owner says that it does not know; a last write is minted above what its
-    /// owners hold, and nobody asks whether they know.</param>
+    /// <param name="saysSo">
+    /// True for reads, in which an owner reports that it has lost data. False for minting a last write, which does not ask about that.
+    /// </param>
     public int Lost(IReadOnlyList<Dot> dots, Fact fact, Key key, bool saysSo = true)
     {
         var nodes = 0u;

@@ -2,9 +2,7 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Simulation.Histories;
 
-/// <summary>
-/// What the promises of the design's section 1 say that a read must and must not show: an exact causal model beside the run.
-/// </summary>
+/// <summary>An exact causal model of the run, which says what each read must and must not show.</summary>
 /// <remarks>
 /// <para>
 /// Everything is reduced to facts of the form "so many owners know of this write" (<see cref="Fact"/>): W of them when its client was told
@@ -13,15 +11,15 @@ namespace Toystore.Simulation.Histories;
 /// passed it on.
 /// </para>
 /// <list type="bullet">
-/// <item>A value that is known so must show, unless a write that may have happened may have replaced it: its client may have seen
-/// it.</item>
+/// <item>A value known in this way must show, unless a write that may have happened may have seen and replaced it.</item>
 /// <item>If such a write may have replaced it, that one must show, or what may have replaced it in turn (<see cref="Succession"/>).</item>
 /// <item>A value must not show if each of its dots is covered by the context of a write that is known so, or of a read that is known so and
 /// did not show it; or, if it was sent once and so has one dot, if the client of a write that is known so was shown it.</item>
 /// </list>
 /// <para>
-/// What is under way while a read is may count or not. A write that is sent again through another node after it was replaced may stand
-/// beside what replaced it: it has a second dot, which nobody had seen. That is why dots count, and names only where there is one dot.
+/// A write that is concurrent with a read may or may not count. A write that is sent again through another node after it was replaced may
+/// stand beside what replaced it: it has a second dot, which nobody had seen. That is why dots count, and names only where there is one
+/// dot.
 /// </para>
 /// </remarks>
 internal sealed class Expectations(History history, DotLedger ledger, Clocks clocks)
@@ -160,8 +158,8 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
         return last;
     }
 
-    // A read meets one of those who know: their number and its own exceed that of the owners. Where owners change only quorums are handed
-    // on, and only as long as no disk is lost that would not say so.
+    // True if a read overlaps with the holders: together they exceed the number of owners. Moves preserve only whole quorums, and only
+    // while no disk loss goes undetected.
     private bool Meet(KeyHistory key, Fact fact, int lost, int r) =>
         AsksAllMembers ? MeetAnywhere(key, fact, lost)
         : history.IsElastic
@@ -240,7 +238,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
             return;
         }
 
-        // Something that shows as absence may be higher.
+        // A delete or an expired value may have a higher dot.
         if (
             !key.Writes.Exists(other =>
                 (other.IsDelete || clocks.MayHaveExpired(other)) && other.MayHaveHappened && other.Highest.CompareTo(last.Proof.Floor) >= 0
@@ -288,7 +286,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
             }
         }
 
-        // What has expired does not show, and lives on.
+        // An expired value is absent from reads without having been replaced.
         foreach (var absence in value.ExpiresAt is null ? key.Absences : [])
         {
             if (

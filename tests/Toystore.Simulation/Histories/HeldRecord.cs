@@ -12,7 +12,7 @@ internal readonly record struct HeldRecord(Container Container, bool IsComplete,
 {
     public static HeldRecord Nothing => new(Container.Empty, true, true);
 
-    /// <summary>Reads the bytes of a key's record; none are no record.</summary>
+    /// <summary>Reads the bytes of a key's record; empty bytes mean no record.</summary>
     public static HeldRecord Of(Key key, ReadOnlyMemory<byte> bytes)
     {
         if (bytes.IsEmpty)
@@ -28,7 +28,7 @@ internal readonly record struct HeldRecord(Container Container, bool IsComplete,
     /// <summary>With what the floor of the slot adds, unless its holder may not know all.</summary>
     public HeldRecord Under(HybridTime floor) => IsReadable && IsComplete ? this with { Container = Container.Under(floor) } : this;
 
-    /// <summary>Reads the bytes of what is kept of a key for an owner; none are no record.</summary>
+    /// <summary>Decodes a hint; empty bytes mean no record.</summary>
     public static HeldRecord OfHint(StoreKey place, ReadOnlyMemory<byte> bytes) =>
         bytes.IsEmpty ? Nothing
         : HintFormat.Decode(place, bytes) is { } hint ? new HeldRecord(hint.Container, true, true)

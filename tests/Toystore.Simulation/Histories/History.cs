@@ -35,7 +35,7 @@ internal sealed class History
         Counters = new CounterHistory(cluster, this);
     }
 
-    /// <summary>Who hears of everything.</summary>
+    /// <summary>The oracles, which observe every event.</summary>
     public IReadOnlyList<IOracle> Oracles { get; set; } = [];
 
     public DotLedger Ledger { get; }
@@ -160,7 +160,7 @@ internal sealed class History
         return write;
     }
 
-    /// <summary>It is sent again; <paramref name="looksAgain"/>: without what its first try went by.</summary>
+    /// <summary>Records a retry. <paramref name="looksAgain"/>: true if it lacks the context of the first try.</summary>
     public void Again(WriteOp write, int node, bool looksAgain = true)
     {
         write.LooksAgain |= looksAgain;
@@ -187,7 +187,7 @@ internal sealed class History
         {
             WriteOutcome.Done => Told.Done,
 
-            // It says so of this attempt; an earlier one may have happened.
+            // The refusal applies only to this attempt. An earlier one may have happened.
             WriteOutcome.NotDone or WriteOutcome.Invalid => isFirst ? Told.NotDone : Told.Unknown,
             WriteOutcome.PreconditionFailed => isFirst ? Told.PreconditionFailed : Told.Unknown,
             _ => Told.Unknown,
@@ -285,7 +285,7 @@ internal sealed class History
         return list;
     }
 
-    /// <summary>It has all keys, or not (null).</summary>
+    /// <summary>Ends a listing with its keys, or with null if it failed.</summary>
     public void End(ListOp list, IReadOnlyList<Key>? keys)
     {
         End((Operation)list);
@@ -296,8 +296,7 @@ internal sealed class History
     }
 
     /// <summary>
-    /// All that was kept for owners has been passed on: what was acknowledged with the help of stand-ins is with the owners now, unless a
-    /// disk has lost it on the way.
+    /// Notes that all hints are delivered. Writes acknowledged by stand-ins are now with their owners, unless a disk lost them first.
     /// </summary>
     public void Drained()
     {
@@ -392,7 +391,7 @@ internal sealed class History
         }
     }
 
-    /// <summary>Notes that a read shows a value: whose it is, or that it is nobody's.</summary>
+    /// <summary>Attributes a value that a read returned to its write, or notes that nobody wrote it.</summary>
     public void Show(ReadOp read, Value value)
     {
         var name = NameIn(value.Bytes.Span);

@@ -14,14 +14,14 @@ using Toystore.Storage;
 
 namespace Toystore.Simulation.Histories;
 
-/// <summary>A cluster, as those see it who use and judge it. Nodes are indexes: 0 is n1, whether it is a member or not.</summary>
+/// <summary>A cluster, as workloads and oracles see it. Nodes are indexes: 0 is n1, whether it is a member or not.</summary>
 internal interface IClusterUnderTest
 {
     EventLoop Loop { get; }
 
     Trace Trace { get; }
 
-    /// <summary>Where what is wrong is said.</summary>
+    /// <summary>The collector of violations.</summary>
     Violations Violations { get; }
 
     /// <summary>How many nodes there are.</summary>
@@ -58,15 +58,14 @@ internal interface IClusterUnderTest
     TimeSpan ClockSkewMax { get; }
 
     /// <summary>
-    /// Requests that a node works on at the same time, of clients and of all its peers together: what tables grow with that have no bound
-    /// of their own.
+    /// The limit on a node's concurrent requests from clients and peers. It also bounds the tables that have no limit of their own.
     /// </summary>
     long TasksMax { get; }
 
     /// <summary>Bytes that may wait to be sent to a node.</summary>
     int QueuedBytesMax { get; }
 
-    /// <summary>Values that a key may have side by side for another to be put beside them.</summary>
+    /// <summary>The sibling limit for puts.</summary>
     int SiblingsMax { get; }
 
     /// <summary>True if a node takes requests.</summary>
@@ -90,7 +89,7 @@ internal interface IClusterUnderTest
     /// <summary>True if the program of a node keeps content encodings, once the cluster does.</summary>
     bool KnowsEncodings(int node) => true;
 
-    /// <summary>True if a node that is up has a membership; false where something else than a node is judged.</summary>
+    /// <summary>True if a running node has a membership loop; false for a scripted cluster.</summary>
     bool RunsMembership(int node) => false;
 
     /// <summary>The membership of a node; null if it is down, or has none.</summary>
@@ -101,13 +100,13 @@ internal interface IClusterUnderTest
     /// </summary>
     TimeSpan? TogetherSince => null;
 
-    /// <summary>A node; null if it is down, or where something else than a node is judged.</summary>
+    /// <summary>Returns a node's engine; null if it is down, or the cluster is scripted.</summary>
     NodeEngine? EngineOf(int node) => null;
 
-    /// <summary>Who keeps the topology of a node; null if it is down, or where something else than a node is judged.</summary>
+    /// <summary>Returns a node's topology agreement; null if it is down, or the cluster is scripted.</summary>
     TopologyAgreement? AgreementOf(int node) => null;
 
-    /// <summary>The trees that a node keeps; null if it is down, or where something else than a node is judged.</summary>
+    /// <summary>The trees that a node keeps; null if it is down, or if the cluster is scripted.</summary>
     SlotTrees? TreesOf(int node) => null;
 
     /// <summary>The records of the keys on a node's disk, damaged ones as well.</summary>
@@ -138,8 +137,7 @@ internal interface IClusterUnderTest
     Task<T> AskAsync<T>(int node, Func<IToystore, ValueTask<T>> ask, T whenGone);
 
     /// <summary>
-    /// The same with all of the node, for what does not go through <see cref="IToystore"/>. Ends at once where something else than a node
-    /// is judged.
+    /// Runs a function with a node's whole engine, for calls outside <see cref="IToystore"/>. Returns at once in a scripted cluster.
     /// </summary>
     Task<T> AskNodeAsync<T>(int node, Func<NodeEngine, ValueTask<T>> ask, T whenGone) => Task.FromResult(whenGone);
 }

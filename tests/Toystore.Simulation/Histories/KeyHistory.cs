@@ -19,16 +19,16 @@ internal sealed class KeyHistory(Key key, Func<Quorums> quorums, ConflictPolicy 
     /// <summary>True if a write without a context replaces what is there.</summary>
     public bool Replaces => policy == ConflictPolicy.Replace;
 
-    /// <summary>In the order in which they began.</summary>
+    /// <summary>All writes, in the order in which they began.</summary>
     public List<WriteOp> Writes { get; } = [];
 
-    /// <summary>Those whose client waits.</summary>
+    /// <summary>The writes whose clients are still waiting.</summary>
     public List<WriteOp> Pending { get; } = [];
 
-    /// <summary>Those of which it is known that some owner knows them.</summary>
+    /// <summary>The writes that at least one owner is proved to know.</summary>
     public List<WriteOp> Settled { get; } = [];
 
-    /// <summary>By the name of a write: those whose client may have seen it. Of most there are none.</summary>
+    /// <summary>For each write's name, the writes whose clients may have seen it. Most have none.</summary>
     public Dictionary<string, List<WriteOp>> Successors { get; } = [];
 
     /// <summary>What reads have shown to be gone.</summary>

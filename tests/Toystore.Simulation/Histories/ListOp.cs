@@ -12,7 +12,7 @@ internal sealed class ListOp(int client, int node, int needed) : Operation(clien
     /// <summary>The keys; null if some page was not to be had.</summary>
     public IReadOnlyList<Key>? Keys { get; set; }
 
-    /// <summary>For a person.</summary>
+    /// <summary>Describes the listing for reports.</summary>
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,

@@ -4,12 +4,12 @@ using Toystore.Core;
 namespace Toystore.Simulation.Histories;
 
 /// <summary>
-/// Something that a client asked for. Moments are places in the order of all that was begun and ended: what ended at an earlier moment than
-/// something else began, came before it.
+/// A client's request. Its <em>moments</em> are positions in the global order of starts and ends, so it precedes any request that begins at
+/// a later moment than its end.
 /// </summary>
 internal abstract class Operation(int client, int node, Key key)
 {
-    /// <summary>The client that looks at everything once more when all is mended.</summary>
+    /// <summary>The client that makes the final reads after all faults have ended.</summary>
     public const int LastReader = -1;
 
     /// <summary>Whose it is.</summary>

@@ -12,7 +12,7 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
     /// <summary>Owners that had to answer.</summary>
     public int Needed => needed;
 
-    /// <summary>Owners that did: fewer than had to, where others had to answer in their place.</summary>
+    /// <summary>The number of owners that answered, excluding stand-ins.</summary>
     public int Heard => Outcome is { MayBeStale: true } ? 1 : Math.Max(0, needed - (Outcome?.StandIns ?? 0));
 
     /// <summary>The answer; null if there was none.</summary>
@@ -36,7 +36,7 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
     /// <summary>What the slowest wall clock said when it began.</summary>
     public DateTimeOffset EarliestClock { get; set; }
 
-    /// <summary>For a person.</summary>
+    /// <summary>Describes the read for reports.</summary>
     public override string ToString()
     {
         var saw = Outcome switch
@@ -80,7 +80,7 @@ internal enum FindingKind
 }
 
 /// <summary>Something that is wrong with a read.</summary>
-/// <param name="Kind">What.</param>
+/// <param name="Kind">The kind of problem.</param>
 /// <param name="Value">The write whose value it is about.</param>
 /// <param name="Proof">Why the value must show; null if it must not.</param>
 /// <param name="By">The operation that shows that it should not be there: the write that replaced it, the read that did not show it any

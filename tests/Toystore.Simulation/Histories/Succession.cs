@@ -3,19 +3,17 @@ using Toystore.Core.Versions;
 namespace Toystore.Simulation.Histories;
 
 /// <summary>
-/// What has come in the place of a value. A write of which its client does not know how it ended may have replaced what it was to replace;
-/// but then it is there itself, or something that replaced it in turn. Where neither shows, the value has vanished, and nobody has deleted
-/// it: half a write has happened.
+/// Tracks the writes that may have replaced a value. A write with an unknown outcome may have done so, but then it must show itself, or its
+/// own successor must. If none shows and nobody deleted the value, only half of a write has taken effect.
 /// </summary>
 /// <remarks>
-/// Silent about keys that somebody deletes, or lets expire: then nothing may be what has come in its place. And about those where a
-/// coordinator looks for itself what it replaces.
+/// Skips keys that are deleted or expire, where a read may rightly show nothing, and keys whose coordinator reads what to replace.
 /// </remarks>
 internal static class Succession
 {
     /// <summary>
-    /// Settled values of a key of which, among what is shown, there is neither the value nor anything that may have come in its place; each
-    /// with all dots of these. <paramref name="mayMiss"/>: true for a write that the read need not know of.
+    /// Returns the settled values for which a read shows neither the value nor a possible successor, each with the dots of all of these.
+    /// <paramref name="mayMiss"/>: true for a write that the read need not know of.
     /// </summary>
     public static IEnumerable<(WriteOp Value, IReadOnlyList<Dot> Dots)> Vanished(
         KeyHistory key,
@@ -28,7 +26,7 @@ internal static class Succession
             yield break;
         }
 
-        // Who may have seen a write began after it did.
+        // A successor always began after the write that it saw.
         var isThere = new HashSet<WriteOp>(shown);
         for (var i = key.Writes.Count - 1; i >= 0; i--)
         {

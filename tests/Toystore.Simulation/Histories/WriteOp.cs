@@ -56,8 +56,8 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     public WriteDurability Durability { get; init; }
 
     /// <summary>
-    /// True if the coordinator looks itself what there is and replaces that: a delete without a context, any such write where the key's
-    /// policy says so, or one that only asks that there is something.
+    /// True if the coordinator reads the versions to replace: for a delete without a context, for any write without one under the Replace
+    /// policy, and for a put-if-present.
     /// </summary>
     public bool SeesForItself =>
         !IsLastWrite
@@ -65,7 +65,9 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
             Options.Precondition is Precondition.Present || ((IsDelete || IsOfReplacedKey) && Seen is null && Options.Precondition is null)
         );
 
-    /// <summary>True if it was sent again without what its first try went by: then a coordinator may have looked more than once.</summary>
+    /// <summary>
+    /// True if it was retried without the first try's context, so that coordinators may have read the key more than once.
+    /// </summary>
     public bool LooksAgain { get; set; }
 
     /// <summary>The number of timeouts, one after the other, that the timeout in its options stands for.</summary>
@@ -92,8 +94,7 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     public WriteOutcome? Outcome { get; set; }
 
     /// <summary>
-    /// What the cluster names it: one dot in most cases, one more for each time that it was sent again, or had to be minted anew above
-    /// another last write. In the order in which they were seen on a disk.
+    /// The write's dots, in the order in which they reached a disk. There is usually one, but each retry or new mint may add another.
     /// </summary>
     public List<Dot> Dots { get; } = [];
 
@@ -118,8 +119,8 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     public bool MayHaveHappened => Told is not (Told.NotDone or Told.PreconditionFailed);
 
     /// <summary>
-    /// True if its coordinator may still be about to look what there is, although its client waits no more: one who is told "unknown"
-    /// cannot tell. Once its dots are on disks, it has looked.
+    /// True if its coordinator may still read the key, although the client has stopped waiting with an unknown outcome. The read is over
+    /// once its dots are on disks.
     /// </summary>
     public bool MayLookLater =>
         SeesForItself
@@ -140,7 +141,7 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     /// <summary>The lowest of its dots; default if none was seen.</summary>
     public Dot Lowest => Dots.Count == 0 ? default : Dots.Min();
 
-    /// <summary>For a person.</summary>
+    /// <summary>Describes the write for reports.</summary>
     public override string ToString()
     {
         var after =

@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Membership;
 /// <summary>The figures of the membership protocol, each by an experiment in virtual time.</summary>
 internal static class SwimMeasures
 {
-    /// <summary>Whether time is noticed that was not lived, and all that Lifeguard adds, is left out.</summary>
+    /// <summary>Plain SWIM, without pause detection or Lifeguard.</summary>
     public static SwimOptions Plain { get; } =
         SwimOptions.Lan with
         {
@@ -84,8 +84,8 @@ internal static class SwimMeasures
     }
 
     /// <summary>
-    /// From the first that holds a crashed member dead to the last, in gossip intervals: the median over the trials, and the worst. And
-    /// from the crash to the first, in seconds: the median.
+    /// Measures the gossip intervals between the first and the last member declaring a crashed one dead (median and worst), and the median
+    /// seconds from the crash to the first declaration.
     /// </summary>
     public static (double Median, double Worst, double FirstDead) Spread(ulong seed, int members, int trials)
     {
@@ -132,9 +132,8 @@ internal static class SwimMeasures
     }
 
     /// <summary>
-    /// Verdicts of death over members that live, under loss and with slow members: some stop for a while, run for a while, and so on, so
-    /// that what they should read waits. Counted is each time that a member comes to hold another dead, by its own verdict or by rumour:
-    /// one that was never slow, or a slow one.
+    /// Counts false death verdicts under packet loss, while some slow members alternately stall and run. Every member's verdict counts,
+    /// whether its own or from gossip. Healthy and slow victims are counted separately.
     /// </summary>
     public static (int Healthy, int Slow) FalseDeaths(ulong seed, SwimOptions options, SwimTrouble trouble)
     {
@@ -199,8 +198,8 @@ internal static class SwimMeasures
     }
 
     /// <summary>
-    /// A cluster is cut in half for a while, and then not any longer: how long until everyone holds everyone alive and does so from then on
-    /// for a minute; longer than five minutes is never.
+    /// Splits a cluster in half, heals it, and measures the time until all members see each other alive and keep doing so for a minute.
+    /// Gives up after five minutes.
     /// </summary>
     public static TimeSpan Split(ulong seed, int members, TimeSpan cut, bool isOpen = true)
     {

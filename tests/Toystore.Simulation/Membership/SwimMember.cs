@@ -7,7 +7,7 @@ namespace Toystore.Simulation.Membership;
 /// <summary>A member of a <see cref="SwimWorld"/>, and what is counted of it.</summary>
 internal sealed class SwimMember(int number)
 {
-    /// <summary>How much waits for one that is paused: the buffer of a socket.</summary>
+    /// <summary>The size of a paused member's socket buffer.</summary>
     public const int WaitingMax = 1000;
 
     public int Number { get; } = number;

@@ -24,7 +24,7 @@ internal sealed class SwimWorld
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="options">Of every member.</param>
-    /// <param name="isOpen">True for packets in the clear: sealing has its own tests, and half of the time.</param>
+    /// <param name="isOpen">True to skip encryption, which has its own tests and takes half of the run time.</param>
     public SwimWorld(ulong seed, SwimOptions options, bool isOpen = true)
     {
         (_options, _network, _members) = (options, Chance.For(seed, "network"), Chance.For(seed, "members"));
@@ -103,9 +103,7 @@ internal sealed class SwimWorld
         Carry(member);
     }
 
-    /// <summary>
-    /// As many as wanted, who have known each other for long: nothing is left to be told once it has run for a little while.
-    /// </summary>
+    /// <summary>Creates members that already know each other, so that gossip dies down shortly.</summary>
     public void Found(int count)
     {
         var table = new Swim(
@@ -128,7 +126,7 @@ internal sealed class SwimWorld
         }
     }
 
-    /// <summary>A process ends, and nothing is said.</summary>
+    /// <summary>Kills a member without a goodbye.</summary>
     public static void Crash(SwimMember member)
     {
         member.IsUp = false;
@@ -153,7 +151,7 @@ internal sealed class SwimWorld
     /// <summary>Calls something later.</summary>
     public void At(Instant when, Action run) => Enqueue(when, new Happening(HappeningKind.Call, 0, default, null, 0) { Run = run });
 
-    /// <summary>After calling a member from outside: does what it wants done.</summary>
+    /// <summary>Carries out the effects of a direct call to a member.</summary>
     public void Carry(SwimMember member, SwimEffects effects)
     {
         foreach (var happened in effects.Events)
@@ -192,7 +190,7 @@ internal sealed class SwimWorld
     /// <summary>Runs for a while.</summary>
     public void Run(TimeSpan span) => RunUntil(() => false, span);
 
-    /// <summary>Runs until something is so, at most for a while. False if it was not so in time.</summary>
+    /// <summary>Runs until a condition holds. Returns false if the time limit is reached first.</summary>
     public bool RunUntil(Func<bool> isSo, TimeSpan max)
     {
         var end = Now + max;
@@ -239,7 +237,7 @@ internal sealed class SwimWorld
             effects.Clear();
         }
 
-        // The scribe is not of them.
+        // The scribe is not one of the members.
         var end = scribe.View.Members.Length - 1;
         Invariant.Require(scribe.View.Members[end].Node == scribe.Self, "the scribe is the last");
         var saved = scribe.Save();

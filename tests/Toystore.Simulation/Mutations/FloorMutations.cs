@@ -1,6 +1,6 @@
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes in comparing copies, and in saying how far all of them are.</summary>
+/// <summary>Mistakes in anti-entropy and floors.</summary>
 internal static class FloorMutations
 {
     private const string Admission = "src/Toystore.Core/Healing/Admission.cs";

@@ -1,8 +1,8 @@
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
-/// The seeds that find those mutations for which many have to pass, so that each campaign need not run all before them. A campaign
-/// prints the lines for those that a change has moved. If it finds one no more: <c>--mutations NAME --seeds 2000</c>.
+/// The first seeds for mutations that few seeds find, so that a campaign can skip the earlier ones. A campaign prints new entries when a
+/// change has moved them. If a mutation escapes, run <c>--mutations NAME --seeds 2000</c>.
 /// </summary>
 internal static class FoundLate
 {

@@ -1,7 +1,7 @@
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>What became of a mutation.</summary>
-/// <param name="Mutation">Which.</param>
+/// <param name="Mutation">The mutation.</param>
 /// <param name="Found">The run that found it; null if none did.</param>
 /// <param name="Seeds">How many seeds ran, with the one that found it.</param>
 /// <param name="Took">How long that took.</param>
@@ -9,7 +9,7 @@ internal sealed record Hunted(Mutation Mutation, SeedVerdict? Found, int Seeds, 
 {
     private const int LineMax = 200;
 
-    /// <summary>In a line.</summary>
+    /// <summary>Describes the result in one line.</summary>
     public override string ToString() =>
         Found is null
             ? $"NOT found in {Seeds} seeds ({Took.TotalSeconds:0} s): {Mutation.Name}: {Mutation.Sentence}"

@@ -17,8 +17,8 @@ internal delegate Task<SeedVerdict?> Hunt(
 );
 
 /// <summary>
-/// Hunts in processes of their own, because a mutation may crash one or run for ever. A process that has found something hunts on if it
-/// still runs a seed without mutations as it did at first: what a mutation has left behind must not be taken for the next one.
+/// Hunts in processes of their own, because a mutation may crash one or run for ever. A process is reused only if it still runs a clean
+/// seed exactly as it did at first, so that one mutation's leftovers are not blamed on the next.
 /// </summary>
 internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
 {

@@ -1,6 +1,6 @@
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes about who is there.</summary>
+/// <summary>Mistakes in membership.</summary>
 internal static class MembershipMutations
 {
     private const string Loop = "src/Toystore.Node/Membership/MembershipLoop.cs";

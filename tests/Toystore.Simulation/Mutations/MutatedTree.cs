@@ -32,7 +32,7 @@ internal sealed class MutatedTree : IDisposable
 
         """;
 
-    // Nodes tell one another their version, so that it is part of what happens; the copy is in no repository to take it from.
+    // Nodes exchange their version, so it affects the trace. The copy has no repository to read it from.
     private static string OwnVersion =>
         typeof(MutatedTree).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
 

@@ -147,7 +147,7 @@ internal sealed class MutationCampaign(TextWriter output)
             );
     }
 
-    // With none chosen the copy must do exactly what the original does, or what is found is the planting.
+    // With no mutation chosen, the copy must behave exactly like the original. Otherwise a failure could come from the planting itself.
     private async Task<string?> ProblemOfCleanAsync(
         int seeds,
         Hunt hunt,

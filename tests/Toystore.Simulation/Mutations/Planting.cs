@@ -3,13 +3,13 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Puts mutations into the text of a source file, all at once.</summary>
 internal static class Planting
 {
-    /// <summary>Stands in planted code for the question whether its mutation is chosen.</summary>
+    /// <summary>The placeholder in planted code for "this mutation is chosen".</summary>
     public const string Switch = "IsPlanted";
 
-    /// <summary>Where the class that answers it is written to: below everything else, so that all projects see it.</summary>
+    /// <summary>The file for the class behind the switch. It is in Core, so that all projects see it.</summary>
     public const string SwitchFile = "src/Toystore.Core/Planted.cs";
 
-    /// <summary>The class that answers it. Without a namespace, so that it needs no using.</summary>
+    /// <summary>The source of the class behind the switch. Without a namespace, so that it needs no using.</summary>
     public const string SwitchSource = """
         public static class Planted
         {

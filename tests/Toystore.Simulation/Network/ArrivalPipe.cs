@@ -6,8 +6,8 @@ using Toystore.Core;
 namespace Toystore.Simulation.Network;
 
 /// <summary>
-/// What has arrived at one end of a connection, in the pieces in which it came. Everything that waits here goes on in the context it waits
-/// in, as one more step of the world; the framework's pipes would go on on the thread pool.
+/// The received bytes at one end of a connection, in their original chunks. Readers resume on the simulation's loop, whereas the
+/// framework's pipes would use the thread pool.
 /// </summary>
 internal sealed class ArrivalPipe : PipeReader, IValueTaskSource<ReadResult>
 {

@@ -170,7 +170,7 @@ internal sealed class ConnectionEnd : PeerWire
         MakeRoom();
     }
 
-    // What hears of it belongs to the life of this end.
+    // Notifications run in the process that owns this end.
     private void End()
     {
         if (!_isOver)

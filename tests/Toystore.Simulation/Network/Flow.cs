@@ -109,7 +109,7 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
         _bytesInFlight = 0;
     }
 
-    /// <summary>What held it up is over.</summary>
+    /// <summary>Resumes delivery after a cut or an outage.</summary>
     public void Resume()
     {
         _isHeldUp = false;
@@ -291,7 +291,7 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
         return true;
     }
 
-    // There is nobody any more to whom this could be given. The sender hears of it, if it is still there.
+    // The receiver is gone. Tells the sender, if it is still there.
     private void Bounce()
     {
         Drop();

@@ -5,7 +5,7 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Simulation.Network;
 
-/// <summary>A frame on a wire, by its outside.</summary>
+/// <summary>The header fields of a frame on a wire.</summary>
 /// <param name="Type">What it is.</param>
 /// <param name="RequestId">Which request it is, or answers.</param>
 /// <param name="Length">All of its bytes.</param>
@@ -27,7 +27,7 @@ internal readonly record struct FrameMark(FrameType Type, ulong RequestId, int L
 /// <summary>What may happen to which frames.</summary>
 internal static class FrameTypes
 {
-    /// <summary>True of what belongs to the connection: it is part of the stream, and nothing happens to it alone.</summary>
+    /// <summary>True for a frame of the connection itself, which is exempt from faults of single frames.</summary>
     public static bool IsOfConnection(this FrameType type) => type >= FrameType.Hello;
 
     /// <summary>

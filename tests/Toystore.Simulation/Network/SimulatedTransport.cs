@@ -7,8 +7,8 @@ using Toystore.Simulation.Scheduling;
 namespace Toystore.Simulation.Network;
 
 /// <summary>
-/// The network as one life has it. When that is over nothing of it listens any more, and its connections end as the machine sees fit, or
-/// nobody hears of it.
+/// One process's view of the network. When the process ends, its listener closes, and its connections are closed, reset or silently
+/// dropped.
 /// </summary>
 internal sealed class SimulatedTransport : IPeerTransport
 {
@@ -26,8 +26,7 @@ internal sealed class SimulatedTransport : IPeerTransport
     public Life Life { get; }
 
     /// <summary>
-    /// Set before the life ends: the machine loses its power, so that nobody is told, nothing answers, and connecting takes as long as one
-    /// likes, until a new process joins.
+    /// Set before the process ends to simulate a power loss. Peers are not told, and connection attempts hang until a new process joins.
     /// </summary>
     public bool LosesPower { get; set; }
 

@@ -17,7 +17,7 @@ internal sealed class WaitingWriter : IValueTaskSource
         return new(this, _core.Version);
     }
 
-    /// <summary>There is room.</summary>
+    /// <summary>Resumes the writer, because there is buffer space.</summary>
     public void Open()
     {
         if (IsWaiting)
@@ -27,7 +27,7 @@ internal sealed class WaitingWriter : IValueTaskSource
         }
     }
 
-    /// <summary>There will never be.</summary>
+    /// <summary>Fails the wait, because the connection is gone.</summary>
     public void Fail(Exception failure)
     {
         if (IsWaiting)

@@ -4,8 +4,8 @@ using Toystore.Simulation.Chances;
 namespace Toystore.Simulation.Network;
 
 /// <summary>
-/// The way from one node to another, and what is wrong with it. May be changed at any time; what is on its way already is held up by a cut,
-/// but keeps its delay. New wires are calm: quick, and nothing goes wrong.
+/// A one-way link between two nodes, with its faults. They may change at any time. A cut holds up frames in flight, but their delays do not
+/// change. A new wire is fast and has no faults.
 /// </summary>
 internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Chance chance)
 {
@@ -58,7 +58,7 @@ internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Cha
     /// <summary>The share (0..1) of frames that others overtake.</summary>
     public double Reordering { get; set; }
 
-    /// <summary>The share (0..1) of those with containers to be stored that others overtake, beside that.</summary>
+    /// <summary>The additional share (0..1) of store requests that are overtaken.</summary>
     public double LateStores { get; set; }
 
     /// <summary>The mean of how much later they come, and duplicates. 5 ms by default.</summary>
@@ -113,7 +113,7 @@ internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Cha
     /// <summary>How much later than the others a straggler comes.</summary>
     public TimeSpan Lag() => Delay() + chance.Exponential(StragglerMean);
 
-    /// <summary>True that often; what never happens draws no number.</summary>
+    /// <summary>Returns true with the given probability. A probability of 0 draws no random number.</summary>
     public bool Happens(double share) => share > 0 && chance.Hits(share);
 
     /// <summary>A place to cut something of so many bytes: 1 to one less than that.</summary>

@@ -7,10 +7,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Every topology follows from the one before it by the rules (docs/protocols/moves.md): slots move stage by stage, one move at a time, to
-/// nobody in between, and what has not changed says so. Looked at when it first lies on a disk. And when nothing moves any more, each
-/// member has its share of the copies, by weight, to within a fiftieth, and the copies of each slot are spread over the zones as evenly as
-/// these have members.
+/// Checks each topology when it first reaches a disk (docs/protocols/moves.md): slots move stage by stage, one move at a time and without
+/// detours, and unchanged slots are marked as such. Once moves end, each member must have its weighted share of the copies to within 2%,
+/// and each slot's copies must be spread over the zones as evenly as their sizes allow.
 /// </summary>
 internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
 {

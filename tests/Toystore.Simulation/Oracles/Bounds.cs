@@ -13,8 +13,8 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // Where a dot is minted the key must not have more values than it may with it. What merges bring does not count, and a dot that was
-    // elsewhere first may itself have been merged. So is a conditional write, once its votes are in.
+    // Checks the sibling limit where a dot is minted. Merges are exempt. That includes a dot that was elsewhere first, and a conditional
+    // write after its vote.
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
         if (
@@ -67,9 +67,7 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
         }
     }
 
-    /// <summary>
-    /// Nodes go on reporting and comparing by themselves: waits for a moment in which none does. What never ends is a leak.
-    /// </summary>
+    /// <summary>Background reports and anti-entropy never stop, so wait for a gap between them. Work that never ends is a leak.</summary>
     public async Task RestAsync()
     {
         for (

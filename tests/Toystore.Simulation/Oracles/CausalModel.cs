@@ -77,7 +77,7 @@ internal sealed class CausalModel(IClusterUnderTest cluster, History history) : 
         }
     }
 
-    // An owner that has seen it, and does not have it, has been told that somebody replaced it.
+    // An owner whose context covers the write, but that lacks its value, believes that it was replaced.
     private void CheckNotSwallowed(WriteOp write)
     {
         var key = history.Of(write.Key);

@@ -5,9 +5,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A conditional write happens if, and only if, the key is as it asks. What can be told for certain from outside: against everything that
-/// was settled before it began and untouched until it ended; and against any other conditional write. In a cluster that began without
-/// ballots, that holds only of two that one process has run.
+/// A conditional write happens if, and only if, the key is as it asks. The oracle checks only the certain cases: against state that was
+/// settled before the write and untouched during it, and against other conditional writes. In a cluster that began without ballots, that
+/// holds only of two that one process has run.
 /// </summary>
 internal sealed class ConditionalWrites(IClusterUnderTest cluster, History history) : IOracle
 {

@@ -12,7 +12,7 @@ namespace Toystore.Simulation.Oracles;
 /// </summary>
 internal sealed class Convergence(IClusterUnderTest cluster, History history) : IOracle
 {
-    /// <summary>How long it may take, from when everything works.</summary>
+    /// <summary>The time allowed for convergence after all faults have ended.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -86,7 +86,7 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
                 + ".";
     }
 
-    // By the dots themselves: the digest is the code's own idea of what is the same.
+    // Compares dots rather than digests, which come from the code under test.
     private static bool HaveSameDots(Container one, Container other) =>
         one
             .Siblings.ToArray()

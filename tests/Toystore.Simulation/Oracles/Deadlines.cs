@@ -4,10 +4,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Oracles;
 
-/// <summary>
-/// Nobody waits longer than they said: a request has ended when its time is up, whatever hangs, even if only with "unknown" or
-/// "unavailable".
-/// </summary>
+/// <summary>Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable".</summary>
 internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 {
     // Timers are coarse, the clock that measures may be slow by some hundredths, and the answer has to be handed over.

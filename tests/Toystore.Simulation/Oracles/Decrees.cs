@@ -10,8 +10,7 @@ using Toystore.Storage;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// There is one topology of each number, whatever comes to lie on whichever disk; in the end all have the newest, and every change that was
-/// said to be made is in its history.
+/// All disks agree on the topology of each number. In the end all nodes have the newest, and its history has every acknowledged change.
 /// </summary>
 internal sealed class Decrees(IClusterUnderTest cluster) : IOracle
 {

@@ -6,9 +6,8 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Promise 1, at the moment it is made: when a client is told that its write is done, as many members as it is told of have it - on the
-/// platter, if that was asked - or something that knows of it: owners, or others that keep it in the place of one owner each. A disk that
-/// lost it since the client asked counts as if it still had it.
+/// Promise 1, at the time of the acknowledgement: the reported number of members hold the write or a successor, synced if that was
+/// requested. They are owners, or stand-ins for one owner each. A disk that lost the write during the request still counts.
 /// </summary>
 internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history) : IOracle
 {
@@ -104,7 +103,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
         return holders + Math.Min(missing.Count, Matched(missing, keepers, []) + lost);
     }
 
-    // For how many of these owners somebody keeps it who does so for no other.
+    // Returns the number of these owners that can each be matched with a different stand-in.
     private static int Matched(IReadOnlyList<int> owners, List<(int Holder, int Owner)> keepers, HashSet<int> used)
     {
         if (owners.Count == 0)

@@ -5,7 +5,7 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// An error in the log wakes an operator. Nothing that a world does to a node is worth that, but for damage to the only copy of a key.
+/// Any logged error fails the run, because it would wake an operator. The only exception is damage to the sole copy of a key.
 /// </summary>
 internal sealed class ErrorLogs(IClusterUnderTest cluster) : IOracle
 {

@@ -13,17 +13,16 @@ using HeldRecord = Toystore.Simulation.Histories.HeldRecord;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// What a floor says (docs/protocols/floors.md): every owner holds on its platter, or knows to be replaced, every write up to it. Looked at
-/// on the disks at the moment at which a floor rises there, of those writes that were acknowledged or that some owner still shows; the
-/// owner that takes the floor is judged by what it held before. One whose disk has lost the write is excused, but not for taking the floor
-/// before it has been given back what others still show. A floor never goes back but with its disk or its record, or to nothing where
-/// its owner is none any more, and no node believes in one that its disk has not. And in the end, when nobody writes any more, floors pass
-/// everything: no tombstone is left, and nothing in a context but what names a version.
+/// Checks floors (docs/protocols/floors.md). When a floor rises on a disk, every owner must have synced, or know to be replaced, each
+/// earlier write that was acknowledged or is still live somewhere. The owner that adopts the floor is judged by what it held before. A lost
+/// disk excuses a missing write, but not adopting the floor before the refill. A floor falls only if its disk or record is lost, or its
+/// node gives up the slot, and no node uses a floor that its disk lacks. After the last write, floors must pass everything, leaving no
+/// tombstones and no unused context entries.
 /// </summary>
 internal sealed class Floors : IOracle
 {
     /// <summary>
-    /// How long the last may take, from when everything works and all hints are with their owners. Clocks may be seconds apart.
+    /// The time allowed for the final purge, after all faults have ended and all hints are delivered. Clocks may be seconds apart.
     /// </summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
 
@@ -120,7 +119,7 @@ internal sealed class Floors : IOracle
 
     private void Moved(int node, int row, ulong[] before, ulong[] after)
     {
-        // Those of slots in which nothing was ever written are many; all that can be wrong with them is that they went back.
+        // Most slots are never written, and their floors only need to be checked for falling.
         if (_written[row] == 0 && !HasSunk(before, after))
         {
             return;
@@ -222,7 +221,7 @@ internal sealed class Floors : IOracle
         }
     }
 
-    // It was acknowledged by that name, and not all who did have lost it since.
+    // True if the write was acknowledged under this dot, and not all of those holders have lost it.
     private bool IsKept(WriteOp write, Dot dot)
     {
         if (write is not { Told: Told.Done, Dots.Count: 1, Outcome: WriteOutcome.Done done })

@@ -8,19 +8,16 @@ using Toystore.Storage;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// What members do that stand in for owners (Dynamo §4.6): nothing where a client asked for owners only; nothing in the place of an owner
-/// that could be reached all the time; that one of them has nothing never answers a read. And once everything works again, all that they
-/// keep goes to the owners within a bound of time, and then nothing is missing there (<see cref="AcknowledgedWritesSurvive"/> looks).
-/// Nothing is forgotten before its owner has it on the disk.
+/// Checks stand-ins (Dynamo §4.6). None is used for a strict request, or for an owner that was reachable throughout, and one without a hint
+/// never counts for a read. A hint is not removed before its owner has stored it. After the faults end, all hints are delivered in bounded
+/// time, and <see cref="AcknowledgedWritesSurvive"/> checks that nothing is missing.
 /// </summary>
 internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracle
 {
-    /// <summary>
-    /// How long it may take, from when everything works: who could not deliver something tries again after half a minute.
-    /// </summary>
+    /// <summary>The time allowed for delivery after all faults have ended. A failed delivery is retried after half a minute.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(90);
 
-    // For so long after everything was as it should be a node may still believe that another one is gone.
+    // The time after a fault for which a node may still consider another one unreachable.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -72,7 +69,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
         }
     }
 
-    // The owner has it, as above; or it is none any more, and then as many have it as a write needs, or it is kept for them.
+    // The owner must have the hint's content. If it is a former owner, a write quorum of the current ones must have it, or hints for it.
     private void CheckThatOwnersHave(int holder, int owner, StoreKey place, Container held)
     {
         var needed = cluster.Ring.QuorumsOf(Slot.Of(place.Key)).Writes;
@@ -152,7 +149,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
             Report($"A read was to ask owners only, and others answered: {read}.");
         }
 
-        // A delete that one of them keeps is an answer too, so that what the read shows does not tell.
+        // A hint with a tombstone is an answer too, so the values of the read are not enough to decide.
         if (history.Ledger.KeepersSince(read.Key, read.Begin) is var keepers && keepers < read.Outcome!.StandIns)
         {
             Report(

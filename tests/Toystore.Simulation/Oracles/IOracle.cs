@@ -15,7 +15,7 @@ internal interface IOracle
     /// <summary>A client has asked for something.</summary>
     void Began(Operation operation) { }
 
-    /// <summary>A client sends a write again, of which it does not know how it ended.</summary>
+    /// <summary>A client retries a write whose outcome is unknown.</summary>
     void SentAgain(WriteOp write) { }
 
     /// <summary>Frames were handed to a wire, all at once.</summary>
@@ -44,7 +44,7 @@ internal interface IOracle
     /// <summary>Some time has passed.</summary>
     void Sampled() { }
 
-    /// <summary>Everything works again, all nodes are up, and all clients have gone home.</summary>
+    /// <summary>Everything works again, all nodes are up, and all clients have finished.</summary>
     Task MendedAsync() => Task.CompletedTask;
 
     /// <summary>The run is over, and nothing was asked of the cluster for a while.</summary>

@@ -5,8 +5,7 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A write gets its dot while its client waits, or never: one that lay in a socket, or in a queue, until others had written the key again
-/// would replace what they wrote.
+/// A write gets its dot while its client waits, or never. Otherwise a write delayed in a socket or a queue would replace later ones.
 /// </summary>
 /// <remarks>
 /// A dot is later than the end of its write if its reading is above all that any wall clock had shown until then, since no node mints above
@@ -18,7 +17,7 @@ internal sealed class LateWrites(IClusterUnderTest cluster) : IOracle
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(50);
     private const double Fastness = 1.05;
 
-    // Of the time that a connection has been silent, which a node allows for clocks that differ in pace.
+    // The share of a connection's idle time that a node allows for clock drift.
     private const double Silence = 0.05;
 
     public void FirstStored(StoredDot stored, WriteOp? write)

@@ -11,18 +11,15 @@ using Toystore.Storage;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A program of the release before is sent nothing, and finds nothing on a disk that it opens, that it cannot read; and once an operator
-/// was told that every node can still go back to it, the cluster is not raised unless somebody orders that again. Goes by the bytes on
-/// wires and disks. A decree in a message is excepted, and so is a vote on a disk: that release passes both on without reading them.
+/// The previous release never meets a format that it cannot read, on the wire or on a disk that it opens. Once an operator is told that a
+/// rollback is possible, the level does not rise without a new order. The oracle inspects raw bytes. It exempts decrees in messages and
+/// votes on disks, which that release passes on unread.
 /// </summary>
 internal sealed class Levels(IClusterUnderTest cluster) : IOracle
 {
     private Epoch _raised;
 
-    /// <summary>
-    /// What an operator was told last, if that was that every node can still go back to the release before; null from when somebody orders
-    /// a raise.
-    /// </summary>
+    /// <summary>The last message that told an operator that a rollback is possible; null once a raise is ordered.</summary>
     public string? Promise
     {
         get;

@@ -7,13 +7,12 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Once everything works again, all nodes come to hold all nodes alive, each in the incarnation that it is in, within a bound of time. And
-/// the incarnations of a node never go back: those of a process are above all of the processes before it. Of a node whose disk was wiped or
-/// put back, and of a process whose disk did not take the record, only the first is demanded.
+/// After the faults end, all nodes must see each other alive, in their current incarnations, in bounded time. Each process must also have
+/// higher incarnations than its node's earlier ones, unless the disk was wiped, rolled back, or refused the record.
 /// </summary>
 internal sealed class Membership(IClusterUnderTest cluster) : IOracle
 {
-    /// <summary>How long it may take, from when everything works.</summary>
+    /// <summary>The time allowed after all faults have ended.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);

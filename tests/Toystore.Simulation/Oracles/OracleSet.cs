@@ -9,7 +9,7 @@ namespace Toystore.Simulation.Oracles;
 /// <summary>All oracles of a run, and the history that they judge by.</summary>
 internal sealed class OracleSet
 {
-    // Longer than any request takes, and what it leaves behind.
+    // Longer than any request and its background work.
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(20);
 
     private readonly IClusterUnderTest _cluster;
@@ -145,7 +145,7 @@ internal sealed class OracleSet
         }
     }
 
-    /// <summary>Looks at what changes without anybody being told. Call it every so often.</summary>
+    /// <summary>Checks the state that changes without an event. Call it periodically.</summary>
     public void Sample()
     {
         foreach (var oracle in _oracles)
@@ -154,7 +154,7 @@ internal sealed class OracleSet
         }
     }
 
-    /// <summary>The end of a run: everything works again, all nodes are up, and all clients have gone home.</summary>
+    /// <summary>The end of a run: everything works again, all nodes are up, and all clients have finished.</summary>
     public async Task EndAsync()
     {
         foreach (var oracle in _oracles)

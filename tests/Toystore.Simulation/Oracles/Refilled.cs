@@ -8,10 +8,10 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// An owner that has lost something says that it knows a slot again only when it holds all that was acknowledged before, or knows it to be
-/// replaced (docs/protocols/floors.md, rule 17). Looked at on its disk, at the moment at which that says so, of the writes that W owners
-/// held before the process of this disk began, and that no other disk has lost since. It errs on the side of the node: nothing is asked of
-/// writes with more than one dot, and nothing where one owner was enough (W = 1): that may have been the one whose disk is lost.
+/// An owner that lost data may mark a slot as known only when it holds every earlier acknowledged write, or knows it to be replaced
+/// (docs/protocols/floors.md, rule 17). The oracle checks the disk when that mark is stored, for the writes that W owners held before this
+/// disk came into use and that no other disk has lost since. To avoid false alarms it skips writes with several dots, and those with W = 1,
+/// whose only copy may have been on the lost disk.
 /// </summary>
 internal sealed class Refilled : IOracle
 {

@@ -5,9 +5,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A node that was given an older copy of its disk finds out, if another one's disk remembers more of it: from then on it says that it does
-/// not know. What it answered before nobody can judge; so this looks at the disks, and asks the node whether it has noticed. It errs on the
-/// side of the node: only the first process on the older copy must notice.
+/// A node must detect a rolled-back disk if another member's disk remembers a later state of it. Its earlier answers cannot be judged, so
+/// the oracle inspects the disks, and asks the node whether it has noticed. To avoid false alarms, only the first process after the
+/// rollback is checked.
 /// </summary>
 internal sealed class RolledBackDisks(IClusterUnderTest cluster) : IOracle
 {

@@ -6,8 +6,8 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Records that have rotted while nobody reads them: once everything works again, those who own them find out, and have them given back by
-/// the others within a bound of time. Looks before anybody reads again, in runs in which a record was garbled.
+/// Corrupt records that nobody reads must be found and repaired in bounded time after the faults end. Checked before the final reads, in
+/// runs that corrupted a record.
 /// </summary>
 internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOracle
 {

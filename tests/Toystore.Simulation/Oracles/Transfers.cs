@@ -7,9 +7,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Slots are read from new owners only when as many of them have each acknowledged write as a write among them would have
-/// (docs/protocols/moves.md, rules 7 and 12). Looked at on the disks at the moment at which a topology that says so first lies on one. Who
-/// has lost its disk, or says that it does not know, counts as if it had the write. And whoever leaves in peace has nothing left.
+/// Reads switch to a slot's new owners only when a write quorum of them has each acknowledged write (docs/protocols/moves.md, rules 7 and
+/// 12). Checked on the disks when that topology is first stored. An owner that has lost its disk, or reports lost data, counts as having
+/// the write. A member that leaves cleanly must have no data left.
 /// </summary>
 internal sealed class Transfers(IClusterUnderTest cluster, History history) : IOracle
 {

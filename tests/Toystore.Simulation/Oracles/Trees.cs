@@ -10,9 +10,8 @@ using HeldRecord = Toystore.Simulation.Histories.HeldRecord;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Exchanges make owners equal with nobody reading: where they are frequent, all owners' trees of all slots are the same within a bound of
-/// time after everything was mended. And at rest a tree says what is on the disk, wherever it says anything. A slot with a block that
-/// cannot be read has no tree.
+/// Anti-entropy makes owners converge without reads: where it runs often, all their trees must be equal in bounded time after the faults
+/// end. At rest, every available tree must match its disk. A slot with an unreadable block has no tree.
 /// </summary>
 internal sealed class Trees(IClusterUnderTest cluster, History history) : IOracle
 {

@@ -51,7 +51,7 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
             return;
         }
 
-        // Where marks are close behind the clocks, a write is minted again above one that it is not above.
+        // With marks close behind the clocks, a write may fall below one and be minted again.
         if (write.Dots.Count > write.Attempts && !write.IsLastWrite && !cluster.HealsQuickly)
         {
             Report($"A write was minted more often than it was sent: {write}.");

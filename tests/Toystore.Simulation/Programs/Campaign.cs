@@ -22,7 +22,7 @@ internal sealed class Campaign(CampaignOptions options, RunSeed run, TimeProvide
     private ulong _taken;
     private long _began;
 
-    /// <summary>What a run that does not end is reported by.</summary>
+    /// <summary>The oracle name reported for a run that never ends.</summary>
     public const string Watch = "the campaign's watch";
 
     /// <summary>
@@ -181,9 +181,7 @@ internal sealed class Campaign(CampaignOptions options, RunSeed run, TimeProvide
         }
     }
 
-    /// <summary>
-    /// Gives up those that have been running for too long: nothing can end a thread that goes round in circles. True if nobody is left.
-    /// </summary>
+    /// <summary>Abandons runs that take too long, since a spinning thread cannot be stopped. Returns true if no worker is left.</summary>
     private bool LeavesStuckOnes()
     {
         foreach (var worker in _workers)
@@ -210,7 +208,7 @@ internal sealed class Campaign(CampaignOptions options, RunSeed run, TimeProvide
     {
         lock (_gate)
         {
-            // What is wrong says more than that all seeds had been begun by then.
+            // A failure takes precedence over having run out of seeds.
             _end = _end is null || end is CampaignEnd.Failure or CampaignEnd.Broken ? end : _end;
         }
     }

@@ -6,7 +6,7 @@ internal sealed record CampaignProgress
     /// <summary>Seeds that have ended.</summary>
     public ulong Seeds { get; init; }
 
-    /// <summary>Of how many; null if only time ends it.</summary>
+    /// <summary>The total number of seeds; null if there is only a time limit.</summary>
     public ulong? SeedsAll { get; init; }
 
     /// <summary>Those of them that were run a second time to compare.</summary>
@@ -27,7 +27,7 @@ internal sealed record CampaignProgress
     /// <summary>Writes that clients were told are not done.</summary>
     public long NotDone { get; init; }
 
-    /// <summary>Writes of which clients do not know.</summary>
+    /// <summary>Writes with an unknown outcome.</summary>
     public long Unknown { get; init; }
 
     /// <summary>Reads that were answered.</summary>
@@ -36,7 +36,7 @@ internal sealed record CampaignProgress
     /// <summary>Reads that were not.</summary>
     public long FailedReads { get; init; }
 
-    /// <summary>Faults that came to pass.</summary>
+    /// <summary>Faults that were injected.</summary>
     public long Faults { get; init; }
 
     /// <summary>Slots that moved to other owners.</summary>

@@ -21,7 +21,7 @@ internal enum CampaignEnd
     Broken,
 }
 
-/// <summary>What a campaign came to.</summary>
+/// <summary>The result of a campaign.</summary>
 /// <param name="End">Why it ended.</param>
 /// <param name="Totals">What happened in it.</param>
 /// <param name="Results">All seeds that ended, the lowest first, without last events unless they failed; empty if they were not to be

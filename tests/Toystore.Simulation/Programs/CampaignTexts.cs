@@ -8,7 +8,7 @@ internal static class CampaignTexts
 {
     private static readonly TimeSpan LongRun = TimeSpan.FromSeconds(10);
 
-    /// <summary>While it runs.</summary>
+    /// <summary>Returns the progress texts.</summary>
     public static IReadOnlyList<(string Name, string Text)> Live(CampaignProgress now, TimeSpan? timeMax)
     {
         List<(string, string)> texts =

@@ -2,7 +2,7 @@ using Toystore.Simulation.Faults;
 
 namespace Toystore.Simulation.Programs;
 
-/// <summary>What to type to see something again.</summary>
+/// <summary>Command lines that reproduce a run.</summary>
 internal static class Commands
 {
     private const string Program = "dotnet run -c Release --project tests/Toystore.Simulation --";

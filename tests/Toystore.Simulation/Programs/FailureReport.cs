@@ -3,7 +3,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Programs;
 
-/// <summary>Tells people what went wrong with a seed, what is left of it when faults are left out, and how to see it again.</summary>
+/// <summary>Reports a failed seed: the violation, the shrunk fault schedule, and how to reproduce it.</summary>
 internal sealed class FailureReport(Terminal terminal, RunSeed run, TimeSpan shrinkMax)
 {
     /// <summary>

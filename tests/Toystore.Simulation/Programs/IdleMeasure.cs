@@ -2,13 +2,13 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Programs;
 
-/// <summary>Lets five nodes run that nobody asks anything.</summary>
+/// <summary>Runs five idle nodes.</summary>
 internal static class IdleMeasure
 {
-    // Compiling what idle nodes do takes longer than an hour of it.
+    // The warm-up. JIT compilation takes longer than simulating an idle hour.
     private static readonly TimeSpan Before = TimeSpan.FromMinutes(10);
 
-    /// <summary>Does so for a while of virtual time, on this thread; and once before that, for shorter, which does not count.</summary>
+    /// <summary>Measures a span of virtual time on this thread, after a warm-up run.</summary>
     public static IdleFigures Run(TimeSpan span, TimeProvider time)
     {
         Measure(Before, time);

@@ -4,7 +4,7 @@ using HuntOptions = Toystore.Simulation.Mutations.CampaignOptions;
 
 namespace Toystore.Simulation.Programs;
 
-/// <summary>What the program does when it is asked to, so that a test can do something else.</summary>
+/// <summary>The program's actions, which tests can replace.</summary>
 /// <param name="Run">Runs a seed.</param>
 /// <param name="MeasureIdle">Lets a cluster do nothing for an hour.</param>
 /// <param name="Hunt">Plants bugs and hunts them; the exit code.</param>

@@ -35,7 +35,7 @@ internal sealed class ProgressView
         );
     }
 
-    /// <summary>Shows these.</summary>
+    /// <summary>Updates the progress texts.</summary>
     public void Say(params IReadOnlyList<(string Name, string Text)> texts) => _show(texts);
 
     private static Grid Table(IReadOnlyList<(string Name, string Text)> texts)

@@ -4,9 +4,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Programs;
 
 /// <summary>How far shrinking has come.</summary>
-/// <param name="Faults">Left so far.</param>
-/// <param name="FaultsAll">There were.</param>
-/// <param name="Runs">So far.</param>
+/// <param name="Faults">The number of faults left.</param>
+/// <param name="FaultsAll">The original number of faults.</param>
+/// <param name="Runs">The number of runs so far.</param>
 internal readonly record struct ShrinkProgress(int Faults, int FaultsAll, int Runs);
 
 /// <summary>The schedule that is left of a failing one.</summary>
@@ -14,7 +14,7 @@ internal readonly record struct ShrinkProgress(int Faults, int FaultsAll, int Ru
 /// <param name="FailsAgain">False if the seed did not fail in the same way when it was run again: then nothing has been shrunk.</param>
 /// <param name="IsLeast">True if it passes without any one of the faults that are left; false if the time was up before that was
 /// known.</param>
-/// <param name="Runs">It took.</param>
+/// <param name="Runs">The number of runs that shrinking took.</param>
 internal sealed record Shrunk(RunResult Result, bool FailsAgain, bool IsLeast, int Runs);
 
 /// <summary>

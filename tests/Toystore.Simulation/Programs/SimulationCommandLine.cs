@@ -92,8 +92,8 @@ internal sealed class SimulationCommandLine
 
     private bool _isInterrupted; // the exit code does not tell, if a seed has failed before
 
-    /// <param name="terminal">Where it is.</param>
-    /// <param name="actions">What it does.</param>
+    /// <param name="terminal">The terminal to write to.</param>
+    /// <param name="actions">The actions to run.</param>
     public SimulationCommandLine(Terminal terminal, ProgramActions actions) => (_terminal, _actions) = (terminal, actions);
 
     /// <summary>

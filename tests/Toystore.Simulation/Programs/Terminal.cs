@@ -8,10 +8,10 @@ internal sealed class Terminal
     /// <summary>Traces, reports, summaries.</summary>
     public required TextWriter Output { get; init; }
 
-    /// <summary>Progress where nobody watches, and what was wrong with the command line.</summary>
+    /// <summary>Usage errors, and progress if the terminal is not interactive.</summary>
     public required TextWriter Error { get; init; }
 
-    /// <summary>Progress where somebody does.</summary>
+    /// <summary>Progress on an interactive terminal.</summary>
     public required IAnsiConsole Live { get; init; }
 
     /// <summary>True if somebody is watching.</summary>

@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Programs;
 
-/// <summary>Where two runs of one seed part.</summary>
+/// <summary>The first difference between two runs of a seed.</summary>
 /// <param name="Event">The first event that differs, counted from 1.</param>
 /// <param name="One">That event in one run; null if the run had ended.</param>
 /// <param name="Other">That event in the other run; null if the run had ended.</param>

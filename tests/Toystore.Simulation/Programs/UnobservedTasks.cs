@@ -3,8 +3,8 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Programs;
 
 /// <summary>
-/// Finds tasks of any run that failed and that nobody ever looked at: what a node starts and does not wait for must not throw. The garbage
-/// collector tells of them, so that no seed can be named.
+/// Finds unobserved task exceptions, since a node's background tasks must not throw. The garbage collector reports them, so they cannot be
+/// attributed to a seed.
 /// </summary>
 internal sealed class UnobservedTasks : IDisposable
 {

@@ -1,4 +1,4 @@
 namespace Toystore.Simulation.Programs;
 
-/// <summary>What was asked for makes no sense; the message says why and what would.</summary>
+/// <summary>An invalid command line. The message says how to correct it.</summary>
 internal sealed class UsageException(string message) : Exception(message);

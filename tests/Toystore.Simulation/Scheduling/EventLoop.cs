@@ -19,15 +19,14 @@ internal sealed class EventLoop
     private long _sequence;
 
     /// <param name="chance">Decides the order.</param>
-    /// <param name="shuffles">True: of what is ready at one moment anything may come first, as on a thread pool; false: first come, first
-    /// served.</param>
+    /// <param name="shuffles">True to run ready work in random order, as a thread pool might; false for first come, first served.</param>
     public EventLoop(Chance chance, bool shuffles)
     {
         (_chance, _shuffles) = (chance, shuffles);
         World = new Life(this, "world");
     }
 
-    /// <summary>The life of what is not a node: clients, faults, wires.</summary>
+    /// <summary>The context of everything outside the nodes: clients, faults and wires.</summary>
     public Life World { get; }
 
     /// <summary>Time since the beginning, in ticks of 100 ns.</summary>
@@ -136,9 +135,8 @@ internal sealed class EventLoop
     }
 
     /// <summary>
-    /// Ends a task so that whoever awaits it goes on in the context it awaits in, as one more step, and whatever is joined to it
-    /// (<see cref="Task.WhenAll(Task[])"/>) is joined here. A task source that runs its continuations asynchronously would have the
-    /// framework join on the thread pool.
+    /// Completes a task so that its awaiters resume on the loop, and combinators such as <see cref="Task.WhenAll(Task[])"/> run here. With
+    /// asynchronous continuations, the framework would run those on the thread pool.
     /// </summary>
     public static void Outside(Action end)
     {
@@ -219,5 +217,5 @@ internal sealed class EventLoop
 /// <summary>Code of a node ran outside of the world's thread.</summary>
 internal sealed class EscapedException(string message) : Exception(message);
 
-/// <summary>Nothing will ever happen any more.</summary>
+/// <summary>The simulation cannot make progress.</summary>
 internal sealed class StuckException(string message) : Exception(message);

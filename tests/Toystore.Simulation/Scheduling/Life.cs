@@ -3,8 +3,8 @@ using Toystore.Core;
 namespace Toystore.Simulation.Scheduling;
 
 /// <summary>
-/// One life of a process, from its start until it ends or is killed: all code of a node runs in the context of its life, and when that is
-/// over none of it runs any more, in the middle of whatever it was doing.
+/// One simulated process, from its start until it exits or is killed. All code of a node runs in this synchronization context, which stops
+/// running it, wherever it is, when the life ends.
 /// </summary>
 internal sealed class Life(EventLoop loop, string name) : SynchronizationContext
 {

@@ -15,7 +15,7 @@ internal sealed class NodeClock(EventLoop loop) : TimeProvider
     /// <summary>How far its wall clock is ahead, beside what its rate makes of it. May change at any time.</summary>
     public TimeSpan Ahead { get; set; }
 
-    /// <summary>Whose timers it makes now.</summary>
+    /// <summary>The process that owns new timers.</summary>
     public Life Life { get; set; } = loop.World;
 
     /// <summary>Both clocks are behind from now on: the machine was suspended, and so were they.</summary>

@@ -2,14 +2,10 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <content>
-/// So many of those who decide on the topology are lost that nothing can be changed any more: an operator puts it under a new lineage, and
-/// gives up those that are lost.
-/// </content>
+/// <content>A majority of acceptors is lost, so an operator forces a new lineage and removes the lost members.</content>
 internal sealed partial class Reshaping
 {
-    // Whoever is left of each slot must have all that was acknowledged; and nobody is given up who leaves too few for the copies wanted,
-    // unless there were too few before.
+    // The survivors of each slot must have every acknowledged write, and at least N members must remain, unless there were fewer before.
     private bool MayLose(List<SimulatedNode> present, List<SimulatedNode> most) =>
         !_isLosing
         && most.Count > 0

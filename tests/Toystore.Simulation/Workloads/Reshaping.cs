@@ -231,7 +231,7 @@ internal sealed partial class Reshaping(World world, Chance chance)
         return isDone;
     }
 
-    // If nobody lets it go it comes back: perhaps to hear that it was let go after all.
+    // If the removal does not succeed, the node restarts. It may then learn that it was removed after all.
     private async Task LoseAsync(SimulatedNode node, Func<Task<bool>> give)
     {
         _isLosing = true;
@@ -288,7 +288,7 @@ internal sealed partial class Reshaping(World world, Chance chance)
         return false;
     }
 
-    // Whoever is no member any more is switched off, some time after.
+    // Stops former members after a delay.
     private async Task StopThoseGoneAsync()
     {
         while (!_isOver)

@@ -8,8 +8,8 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Workloads;
 
 /// <summary>
-/// Promise 5 without those who decide: when everything else works, and most acceptors are down, each key is read and written of which
-/// enough owners are left. Only changes of the topology wait, and are made when the acceptors are back.
+/// Promise 5 without the acceptors: while a majority of them is down, every key with enough live owners can still be read and written. Only
+/// topology changes wait, and succeed when the acceptors return.
 /// </summary>
 internal sealed class Standstill(World world, Workload workload, Chance chance)
 {

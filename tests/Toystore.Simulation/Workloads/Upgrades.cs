@@ -155,7 +155,7 @@ internal sealed class Upgrades(World world, Chance chance)
         await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 2));
         while (!isOver())
         {
-            // Who does not know what became of a raise mostly makes sure, as he is told to.
+            // After a raise with an unknown outcome, the operator usually follows the advice to resolve it.
             await OrderAsync(_isUncertain && chance.Hits(0.7) ? ClusterLevel.First : ClusterLevel.Newest);
             await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromMilliseconds(500)));
         }

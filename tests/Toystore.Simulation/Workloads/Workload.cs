@@ -41,7 +41,7 @@ internal sealed class Workload
     /// <summary>Where they write down what they ask and are told.</summary>
     public History History { get; }
 
-    /// <summary>When they go home.</summary>
+    /// <summary>The time at which the clients stop.</summary>
     public long Until { get; private set; }
 
     /// <summary>They work until their time is up, and until each has been told how its last request ended.</summary>

@@ -7,9 +7,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <summary>
-/// One client: asks one thing after another, remembers the contexts it was given, and sends again what it does not know the end of.
-/// </summary>
+/// <summary>A client that sends one request after another, remembers its contexts, and retries writes with an unknown outcome.</summary>
 internal sealed class WorkloadClient(int number, Workload workload, IClusterUnderTest cluster, Chance chance)
 {
     private const int BurstMax = 10;
@@ -277,7 +275,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         }
     }
 
-    // The last one as a rule; now and then an older one, as of somebody who took their time.
+    // Usually the latest context; sometimes an older one, as from a slow client.
     private SeenContext? PickContext(Key key) =>
         !_seen.TryGetValue(key, out var contexts) ? null
         : chance.Hits(0.85) ? contexts[^1]

@@ -61,7 +61,7 @@ internal sealed record WorkloadPlan
     /// <summary>True if deletes have no request id, and so may join a batch, wherever the history can still tell them apart.</summary>
     public bool DeletesUnnamed { get; init; }
 
-    /// <summary>How often a client sends again what it does not know the end of.</summary>
+    /// <summary>How often a client retries a write with an unknown outcome.</summary>
     public double Retries { get; init; } = 0.5;
 
     /// <summary>How often a value is to expire.</summary>
@@ -73,7 +73,7 @@ internal sealed record WorkloadPlan
     /// <summary>How often a value is so large that it travels apart from the others.</summary>
     public double Large { get; init; }
 
-    /// <summary>How often a client has hardly any patience.</summary>
+    /// <summary>How often a request has a very short timeout.</summary>
     public double Hasty { get; init; }
 
     /// <summary>How often a client stays with the node that it asked last.</summary>

@@ -4,10 +4,7 @@ using Toystore.Simulation.Traces;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <summary>
-/// What a node says goes to the trace. An error fails the run: it is what wakes an operator, and nothing that a world does to a node
-/// should.
-/// </summary>
+/// <summary>Sends a node's log to the trace. An error fails the run, because injected faults should not need to wake an operator.</summary>
 internal sealed class NodeLog(string node, Trace trace, Action<string, LogLevel, string> heard) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)

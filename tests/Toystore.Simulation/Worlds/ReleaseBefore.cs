@@ -7,9 +7,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Simulation.Worlds;
 
 /// <summary>
-/// The release that knows nothing of cluster levels, as far as it differs from this one: which version of the peer protocol it speaks, what
-/// it says of itself, and what it cannot read. Some nodes of some worlds run it: this release's code, which refuses what that one refuses.
-/// Whatever would reach it all the same is found in the bytes (<see cref="Oracles.Levels"/>).
+/// Emulates the release from before cluster levels: its peer protocol version, its handshake, and the formats that it cannot read. Such
+/// nodes run today's code, and refuse what that release refuses. <see cref="Oracles.Levels"/> checks the bytes that reach them.
 /// </summary>
 internal static class ReleaseBefore
 {
@@ -26,7 +25,7 @@ internal static class ReleaseBefore
     private const byte ReplyMax = 86;
     private const byte FlagsKnown = FrameFormat.FlagsIgnorable | FrameFormat.FlagTraced;
 
-    /// <summary>What it says of itself, which is no level.</summary>
+    /// <summary>Wraps a network, so that the node announces no level.</summary>
     public static IPeerNetwork On(IPeerNetwork network) => new Reticent(network);
 
     /// <summary>

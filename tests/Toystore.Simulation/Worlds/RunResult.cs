@@ -23,10 +23,10 @@ internal enum FailureKind
     /// <summary>A client did not see its own write, or saw less than before (promise 5).</summary>
     Session,
 
-    /// <summary>A client was told what is not so (promise 6).</summary>
+    /// <summary>A client got a false outcome (promise 6).</summary>
     Outcome,
 
-    /// <summary>Two writes have the same name.</summary>
+    /// <summary>Two writes have the same dot.</summary>
     DuplicateDot,
 
     /// <summary>A queue is longer than it may be.</summary>
@@ -71,13 +71,13 @@ internal enum FailureKind
     Unchecked,
 }
 
-/// <summary>What a run came to.</summary>
-/// <param name="Seed">What it was made from.</param>
+/// <summary>The result of a run.</summary>
+/// <param name="Seed">The seed.</param>
 /// <param name="Kind">How it ended.</param>
 /// <param name="Oracle">Who found that; null if all is well.</param>
 /// <param name="Message">What was promised and what was seen; null if all is well.</param>
 /// <param name="LastEvents">The last lines of the trace.</param>
-/// <param name="Hash">Of all that happened.</param>
+/// <param name="Hash">The hash of the trace.</param>
 /// <param name="VirtualTime">How long it lasted in its own time.</param>
 /// <param name="Figures">What happened in it.</param>
 /// <param name="Shape">What the seed chose, in a line.</param>
@@ -98,10 +98,10 @@ internal sealed record RunResult(
 /// <summary>What happened in a run.</summary>
 /// <param name="Done">Writes that clients were told are done.</param>
 /// <param name="NotDone">Writes that clients were told are not done.</param>
-/// <param name="Unknown">Writes of which clients do not know.</param>
+/// <param name="Unknown">Writes with an unknown outcome.</param>
 /// <param name="Reads">Reads that were answered.</param>
 /// <param name="FailedReads">Reads that were not.</param>
-/// <param name="Faults">Faults that came to pass.</param>
+/// <param name="Faults">Faults that were injected.</param>
 /// <param name="Steps">Pieces of work that ran.</param>
 internal readonly record struct RunFigures(int Done, int NotDone, int Unknown, int Reads, int FailedReads, int Faults, long Steps)
 {

@@ -5,9 +5,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <summary>
-/// What happens in a run: clients work while things break, then everything is mended, and what they were promised is looked at once more.
-/// </summary>
+/// <summary>The course of a run: clients work under faults, the faults end, and the oracles check the final state.</summary>
 internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
 {
     private static readonly TimeSpan BetweenSamples = TimeSpan.FromMilliseconds(100);
@@ -102,7 +100,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await backingUp;
         await _upgrades.EndAsync();
 
-        // What comes late comes into a world in which floors have risen.
+        // Let delayed frames arrive after the floors have risen.
         for (var until = world.Loop.Now + StragglersMax.Ticks; world.Network.Stragglers > 0 && world.Loop.Now < until; )
         {
             await world.Loop.PassAsync(BetweenSamples);

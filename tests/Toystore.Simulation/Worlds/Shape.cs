@@ -39,8 +39,8 @@ internal sealed record Shape
     ];
 
     /// <summary>
-    /// Bytes a second that clients leave to healing: an eighth of what it is elsewhere, since a world has little to heal, and it is to take
-    /// a while.
+    /// The minimum repair rate under load, in bytes per second. It is an eighth of the usual rate, so that repairing a small world takes a
+    /// while.
     /// </summary>
     public const double HoweverBusy = 256 << 10;
 
@@ -61,7 +61,7 @@ internal sealed record Shape
     /// <summary>From this seed on a write without a context replaces what was there before, except where the last one wins.</summary>
     public const ulong FirstReplacing = 7_000_000;
 
-    /// <summary>From this seed on somebody has forgotten what others go by.</summary>
+    /// <summary>From this seed on owners lose writes that others missed, and retries meet newer siblings.</summary>
     public const ulong FirstForgetting = 9_000_000;
 
     /// <summary>From this seed on clients send plain requests together.</summary>
@@ -286,7 +286,7 @@ internal sealed record Shape
     /// <summary>The mean of how much later than the others frames come that are overtaken or doubled.</summary>
     public TimeSpan StragglerMean { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>True if of what is ready at one moment anything may run first.</summary>
+    /// <summary>True if ready work runs in random order.</summary>
     public bool Shuffles { get; init; }
 
     /// <summary>Copies that there really are.</summary>
@@ -438,12 +438,12 @@ internal sealed record Shape
             : seed >= FirstElastic ? Themes.Move(shape, Chance.For(seed, "moves"), Chance.For(seed, "handovers"))
             : Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
 
-        // Of one or two nodes one decides alone on the topology: with its disk that ends, until an operator steps in.
+        // A cluster of one or two has a single acceptor. If its disk is lost, the topology cannot change until an operator forces it.
         var decidesToTheEnd = !shape.LosesDisk || shape.Members > 2;
         return seed < FirstElastic && seed % 11 == 10 && decidesToTheEnd ? Themes.Mix(shape, releases) : shape;
     }
 
-    /// <summary>In a line.</summary>
+    /// <summary>Describes the shape in one line.</summary>
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,

@@ -180,7 +180,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         }
     }
 
-    // Who wants to join waits until it is let in, who was removed for ever, and who is too old for the cluster until it is upgraded.
+    // A joining node waits until it is admitted, a removed one forever, and an outdated one until it is upgraded.
     private async Task RiseAsync(Life life, NodeLifetime running)
     {
         try
@@ -217,9 +217,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         return Task.CompletedTask;
     }
 
-    /// <summary>
-    /// The process is gone from one moment to the next. <paramref name="powerLoss"/>: so is what the disk had not been made to write.
-    /// </summary>
+    /// <summary>Kills the process. <paramref name="powerLoss"/>: true if unsynced writes may be lost too.</summary>
     public void Kill(bool powerLoss)
     {
         if (Life is not { } life)
@@ -241,10 +239,10 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         }
     }
 
-    /// <summary>Nothing starts here until <see cref="Release"/> was called as often.</summary>
+    /// <summary>Keeps the machine down until a matching <see cref="Release"/>.</summary>
     public void Hold() => _reasonsToBeDown++;
 
-    /// <summary>One reason less to be down.</summary>
+    /// <summary>Undoes one hold.</summary>
     public void Release() => _reasonsToBeDown--;
 
     /// <summary>The disk is replaced by an empty one. Kill the process first.</summary>

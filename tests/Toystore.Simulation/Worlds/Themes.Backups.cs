@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which the cluster is backed up and restored.</content>
+/// <content>Themes in which the cluster is backed up and restored.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OfBackups =

@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which clients run atomic operations in and across slots, while leaders and the hub come and go.</content>
+/// <content>Themes in which clients run atomic operations in and across slots, while leaders and the hub come and go.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<FaultKind> HarmlessToDisks =

@@ -7,7 +7,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which clients work on collections.</content>
+/// <content>Themes in which clients work on collections.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OfCollections =

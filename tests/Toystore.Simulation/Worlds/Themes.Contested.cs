@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which changes themselves are in trouble.</content>
+/// <content>Themes in which changes themselves are in trouble.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OfContests =

@@ -5,7 +5,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which clients work on counters that merge.</content>
+/// <content>Themes in which clients work on counters that merge.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OfCounters =

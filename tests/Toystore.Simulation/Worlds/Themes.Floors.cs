@@ -5,7 +5,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which floors rise within a run: elsewhere it is over before the first one does.</content>
+/// <content>Themes in which floors rise within a run: elsewhere it is over before the first one does.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OverGaps =
@@ -74,8 +74,7 @@ internal static partial class Themes
         };
     }
 
-    // Owners differ when floors rise: what one of them missed nobody keeps for it, hardly anybody reads, and reports come before exchanges
-    // do.
+    // Owners differ when floors rise: there are no hints and few reads, and reports come before anti-entropy.
     private static Shape Gaps(Shape shape, Chance chance)
     {
         var some = Cluster(shape, chance, [(3, 3, 1), (3, 3, 1), (3, 2, 2)]);
@@ -133,7 +132,7 @@ internal static partial class Themes
         };
     }
 
-    // Who coordinates a write cannot store it, and the frames that carry it arrive when floors have passed it. Nobody deletes: a value that
+    // A write's coordinator cannot store it, and the frames that carry it arrive when floors have passed it. Nobody deletes: a value that
     // is gone has vanished.
     private static Shape LateFrames(Shape shape, Chance chance)
     {
@@ -165,8 +164,8 @@ internal static partial class Themes
         };
     }
 
-    // A disk is emptied, or is again as it was, when floors have risen over what was on it; or when the other owners have been away in
-    // turn, and each lacks something else that it is to be given back.
+    // A disk is wiped or rolled back after floors have passed its data, or after the other owners have each missed different writes that
+    // its refill needs.
     private static Shape LateLoss(Shape shape, Chance chance)
     {
         var some = Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (3, 2, 2), (4, 2, 3)]);

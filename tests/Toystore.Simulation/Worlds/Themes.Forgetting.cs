@@ -4,10 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>
-/// Those in which somebody has forgotten what others go by: an owner has lost what another one missed, and a client sends a write again
-/// that others have written beside since.
-/// </content>
+/// <content>Themes in which an owner loses a write that another one missed, or a client retries a write that has gained siblings.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> Forgetting =
@@ -91,7 +88,7 @@ internal static partial class Themes
             ColdReads = 0,
         };
 
-    // Where the last write wins, one is stored below another one of which its coordinator could not hear, and its client sends it again.
+    // Under last-write-wins, a write is stored below one that its coordinator could not learn of, and is then retried.
     private static Shape OutdoneRetries(Shape shape, Chance chance) =>
         Cluster(shape, chance, [(3, 2, 2)]) with
         {

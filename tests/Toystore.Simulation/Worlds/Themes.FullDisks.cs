@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which disks fill.</content>
+/// <content>Themes in which disks fill.</content>
 internal static partial class Themes
 {
     /// <summary>

@@ -5,7 +5,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which nodes come and go, and slots move.</content>
+/// <content>Themes in which nodes come and go, and slots move.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<Func<Shape, Chance, Shape>> OfMoves =
@@ -154,8 +154,7 @@ internal static partial class Themes
             ],
         };
 
-    // Slots change hands all the time while one owner or another lacks something: what it missed nobody keeps for it, and exchanges are
-    // slow to give it back.
+    // Slots move constantly while owners lack writes: there are no hints, and anti-entropy is slow.
     private static Shape Handovers(Shape shape, Chance chance)
     {
         var some = Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (3, 3, 1), (3, 3, 1), (2, 2, 1), (3, 1, 3)]);
@@ -213,7 +212,7 @@ internal static partial class Themes
         };
     }
 
-    // One disk is emptied, or is again as it was, while slots move to and from it.
+    // One disk is wiped or rolled back while slots move to and from it.
     private static Shape LostDisks(Shape shape, Chance chance)
     {
         var some = Handovers(shape, chance);

@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which both sides of a partition go on: with stale reads, and with updates that merge.</content>
+/// <content>Themes in which both sides of a partition go on: with stale reads, and with updates that merge.</content>
 internal static partial class Themes
 {
     /// <summary>

@@ -3,7 +3,7 @@ using Toystore.Simulation.Faults;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Those in which watchers keep copies of the store.</content>
+/// <content>Themes in which watchers keep copies of the store.</content>
 internal static partial class Themes
 {
     /// <summary>

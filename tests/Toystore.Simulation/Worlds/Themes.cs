@@ -5,8 +5,8 @@ using Toystore.Simulation.Workloads;
 namespace Toystore.Simulation.Worlds;
 
 /// <summary>
-/// Most seeds have a theme: a few things that meet seldom by chance, and are where mistakes have been hiding. Each came from a planted bug
-/// that was not found, or from one that was not planted.
+/// Most seeds have a theme: a combination of conditions that is rare by chance, and has hidden bugs. Each was added for a planted bug that
+/// escaped, or for a real one.
 /// </summary>
 internal static partial class Themes
 {
@@ -55,7 +55,7 @@ internal static partial class Themes
             : shape;
     }
 
-    // One disk is emptied, or is again as it was, and power fails now and then.
+    // One disk is wiped or rolled back, and power fails now and then.
     private static Shape LostDisk(Shape shape, Chance chance) =>
         Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (5, 3, 3), (3, 1, 3), (2, 2, 2)]) with
         {
@@ -70,8 +70,8 @@ internal static partial class Themes
             FaultPause = chance.Between(TimeSpan.FromMilliseconds(30), TimeSpan.FromMilliseconds(250)),
         };
 
-    // Records go bad while other owners have missed what was in them: what is cut off only comes later, so they are killed. Few reads,
-    // which mend.
+    // Records are corrupted while other owners lack their content. Those owners are killed, since a cut would only delay the writes. Reads
+    // are rare, because they repair.
     private static Shape Rot(Shape shape, Chance chance) =>
         Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (3, 2, 2), (3, 1, 3), (5, 3, 3)]) with
         {
@@ -99,7 +99,7 @@ internal static partial class Themes
             ColdReads = 1,
         };
 
-    // Disks do not give what they have, now the one, now the other.
+    // Different disks have read errors at different times.
     private static Shape ReadErrors(Shape shape, Chance chance) =>
         Cluster(shape, chance, [(3, 2, 2), (3, 2, 2), (5, 3, 3)]) with
         {
@@ -332,7 +332,7 @@ internal static partial class Themes
         };
     }
 
-    // All owners can be reached all the time, and their disks hang: who does not answer is not gone.
+    // All owners stay reachable, but their disks hang. A slow owner must not be treated as gone.
     private static Shape SlowOwners(Shape shape, Chance chance)
     {
         var some = Cluster(shape, chance, [(3, 2, 2), (3, 1, 3), (2, 1, 2)]);

@@ -108,9 +108,7 @@ internal sealed class World : IClusterUnderTest
 
     public bool IsMixed => Shape.IsMixed;
 
-    /// <summary>
-    /// As many of those who decide on the topology as nothing can be decided without, chosen from a node on; none where it does not change.
-    /// </summary>
+    /// <summary>Returns enough acceptors to block any decision, starting at a given node; none if the topology is fixed.</summary>
     public List<SimulatedNode> MostAcceptors(int from)
     {
         var acceptors = Chronicle?.Acceptors ?? [];
@@ -123,14 +121,14 @@ internal sealed class World : IClusterUnderTest
         ];
     }
 
-    /// <summary>A node, or a way between two, begins to be not as it should be, or is so for a moment.</summary>
+    /// <summary>Notes that a fault of a node or a link begins.</summary>
     public void BeginTrouble()
     {
         _troubles++;
         _lastTrouble = Loop.Now;
     }
 
-    /// <summary>It is as it should be again.</summary>
+    /// <summary>Notes that a fault has ended.</summary>
     public void EndTrouble()
     {
         _troubles--;
@@ -176,7 +174,7 @@ internal sealed class World : IClusterUnderTest
 
     public MembershipLoop? MembershipOf(int node) => Nodes[node].Engine?.Membership;
 
-    // A node that nothing fits into the queues of breaks connections by itself.
+    // A node with tiny send queues breaks connections even without faults.
     public TimeSpan? TogetherSince =>
         IsElastic || _troubles > 0 || Shape.QueuedBytesMax < 1 << 20 || Nodes.Exists(node => !node.IsUp)
             ? null
