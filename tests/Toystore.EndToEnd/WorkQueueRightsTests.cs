@@ -10,7 +10,8 @@ public sealed class WorkQueueRightsTests : RealProcessTests
     public async Task A_writer_can_use_only_its_own_queue_and_a_reader_can_only_inspect_it()
     {
         var node = (await StartClusterAsync(new ClusterShape(1) { Durability = "os" }))[1];
-        node.Token = await AddUserAsync("ada", "--role", "admin");
+        List<KeyValuePair<string, string>> login = [];
+        login = [new("TOYSTORE_USER", "ada"), new("TOYSTORE_SECRET", await AddUserAsync("ada", "--role", "admin"))];
         using var writer = await ConnectAsync("writer");
         using var reader = await ConnectAsync("reader");
 
@@ -28,7 +29,8 @@ public sealed class WorkQueueRightsTests : RealProcessTests
 
         async Task<string> AddUserAsync(params string[] words)
         {
-            var command = Keep(RunningProcess.Toystore([], ["user", "add", .. words, "--node", node.HttpAddress], node.Token));
+            string[] line = [Dotnet.ToystoreDll, "user", "add", .. words, "--node", node.HttpAddress];
+            var command = Keep(RunningProcess.Start(Dotnet.Host, line, environment: login));
             return (await command.EndAsync(Cancel)).Expect(0).Output.Trim();
         }
 
