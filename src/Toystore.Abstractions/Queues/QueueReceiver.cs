@@ -258,6 +258,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
             _checkAt = now;
             if (problem is ToystoreException { MayBeDone: true })
             {
+                problem = new ToystoreException($"The queue {commands.Name} did not answer. Repeat the call.", mayBeDone: true, problem);
                 _recoverUntil = batch.Request.Wanted > 0 ? now + QueueCommands.RetryTime : _recoverUntil;
                 batch.Settlements.ForEach(pending => pending.Unconfirmed = problem);
             }

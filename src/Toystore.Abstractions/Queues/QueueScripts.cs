@@ -5,7 +5,7 @@ namespace Toystore.Queues;
 /// sets <c>waiting</c>, <c>leased</c> and <c>dead</c> (<see cref="QueueKeys"/>).
 /// </summary>
 /// <remarks>
-/// Streams were rejected: they have no delays, <c>XACK</c> does not check who holds an entry, and <see cref="InMemoryToystore"/> lacks them.
+/// Streams were rejected: they have no delays, <c>XACK</c> does not check who holds an entry, and the in-memory store lacks them.
 /// </remarks>
 internal static class QueueScripts
 {
