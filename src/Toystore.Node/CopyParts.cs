@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
@@ -25,7 +26,7 @@ internal sealed class CopyParts
         Mint = new DotMint(basis.Self, seams.Time, basis.Random, options.ClockSkewMax, seams.Log);
         Marks = new Marks(seams.Store, Mint, basis.Random, setup.Topology.Members.Length, seams.Healing.Margin, seams.Time, seams.Log)
         {
-            ClockCorrection = () => basis.Clock.Read().Trust.Correction,
+            ReadingMax = () => HybridTime.At(UnixTime.From(basis.Clock.Read().SystemTime + options.ClockSkewMax)),
         };
         Untidy = new UntidySlots(basis.IsLastWriteWins);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log);

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Clocks;
 using Toystore.Core.Versions;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;
@@ -79,6 +80,7 @@ internal sealed class OperatorParts
 
     private string? WhyNoWrites =>
         _healing.Introductions.IsInDoubt ? Router.InDoubt
+        : _basis.Clock.State == ClockState.Checking ? ClusterClock.Checking
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";
 

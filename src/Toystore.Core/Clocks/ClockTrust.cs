@@ -44,15 +44,22 @@ public readonly record struct ClockTrust(TimeSpan Limit)
 
     /// <summary>Returns the verdict after a comparison with the other members that have answered, however few.</summary>
     /// <param name="samples">One sample for each answer.</param>
-    /// <param name="members">The number of members that could report a clock, including this node.</param>
-    public ClockTrust After(IReadOnlyList<ClockSample> samples, int members)
+    /// <param name="members">The number of members, including this node.</param>
+    /// <param name="older">The number of them whose release reports no clock.</param>
+    public ClockTrust After(IReadOnlyList<ClockSample> samples, int members, int older = 0)
     {
         if (ByMajority(samples, members) is { } decided)
         {
             return decided;
         }
 
-        var next = WithoutMajority(samples, members);
+        // A majority of the upgraded members decides for this node, but is too small for other nodes to rely on.
+        if (ByMajority(samples, members - older) is { } provisional)
+        {
+            return provisional with { IsConfirmed = false };
+        }
+
+        var next = WithoutMajority(samples, members - older);
         var largest = samples
             .Select(sample => sample.Plus(next.Correction - sample.Correction).Certain)
             .Append(TimeSpan.Zero)
@@ -89,6 +96,12 @@ public readonly record struct ClockTrust(TimeSpan Limit)
         if (samples.FirstOrDefault(static sample => sample.IsConfirmed) is { IsConfirmed: true } witness)
         {
             return Against(witness.Plus(-witness.Correction));
+        }
+
+        // A doubt that no step explains comes from another member's clock, and only an answer can settle it.
+        if (State == ClockState.Checking && samples.Count == 0 && Skew.Duration() <= Limit)
+        {
+            return this;
         }
 
         // No better time is known than the system's. A doubt remains until a majority has answered.

@@ -41,8 +41,8 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// <summary>The time by which marks stay behind clocks.</summary>
     public TimeSpan Margin => margin;
 
-    /// <summary>Returns the time by which this node has advanced its system clock to follow the majority.</summary>
-    public Func<TimeSpan> ClockCorrection { get; init; } = static () => TimeSpan.Zero;
+    /// <summary>Returns the highest reading that the uncorrected system clock allows.</summary>
+    public Func<HybridTime> ReadingMax { get; init; } = static () => new HybridTime(ulong.MaxValue);
 
     /// <summary>The current mark. New writes at or below it are refused.</summary>
     public HybridTime Mark => new(Volatile.Read(ref _mark));
@@ -137,8 +137,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     public ValueTask<bool> RaiseTowardsAsync(HybridTime goal)
     {
         // A majority may be wrong too, and purging cannot be undone. So the slowest system clock still limits the floors.
-        var correction = ClockCorrection();
-        var clock = correction > TimeSpan.Zero ? HybridTime.At(mint.Now + -correction) : mint.Reading;
+        var clock = new HybridTime(Math.Min(mint.Reading.Value, ReadingMax().Value));
         return RaiseAsync(FloorRounds.MarkFor(goal, clock, margin, Mark));
     }
 

@@ -67,8 +67,8 @@ internal sealed class Introductions(
     /// </summary>
     public Func<string, ValueTask<bool>> FoundOlder { get; set; } = static _ => new ValueTask<bool>(true);
 
-    /// <summary>Called with the clock in each greeting, which counts only when the returned task has completed.</summary>
-    public Func<NodeId, HybridTime, Task> HearClock { get; set; } = static (_, _) => Task.CompletedTask;
+    /// <summary>Called with the clock in each greeting, which counts only if this returns true.</summary>
+    public Func<NodeId, HybridTime, Task<bool>> HearClock { get; set; } = static (_, _) => Task.FromResult(true);
 
     /// <summary>Called when the disk turns out to be an older copy after this node has begun to serve from it.</summary>
     public Action ServedFromOlder { get; set; } = static () => { };
@@ -122,12 +122,11 @@ internal sealed class Introductions(
     /// <summary>Answers the greeting of another member.</summary>
     public async ValueTask<RoundsAnswer> AnswerAsync(NodeId from, RoundsRequest.Hello hello)
     {
-        if (!floors.IsLoaded || !met.IsLoaded)
+        if (!floors.IsLoaded || !met.IsLoaded || !await HearClock(from, hello.Clock))
         {
             return RoundsAnswer.Void.Instance;
         }
 
-        await HearClock(from, hello.Clock);
         var memory = await met.MeetAsync(from, hello.Disk);
         Count(from, hello.Disk);
         await marks.HearAsync(from, hello.IsTold, hello.Mark, hello.Clock);
@@ -138,7 +137,11 @@ internal sealed class Introductions(
     /// <summary>Handles another member's answer to this node's greeting.</summary>
     public async ValueTask HearAsync(NodeId from, RoundsAnswer.Marked answer)
     {
-        await HearClock(from, answer.Clock);
+        if (!await HearClock(from, answer.Clock))
+        {
+            return;
+        }
+
         await met.MeetAsync(from, answer.Disk);
         Count(from, answer.Disk);
         if (answer.Memory == default || await CompareAsync(from, answer.Memory))

@@ -78,34 +78,35 @@ internal sealed class ClockMonitor : IBackgroundJob
         }
     }
 
-    /// <summary>Takes the clock reading in a member's greeting. If that raises a doubt, completes after the comparison.</summary>
+    /// <summary>Takes the clock in a member's greeting. Returns false if it raises a doubt that a comparison does not settle.</summary>
     /// <remarks>The reading is of a hybrid clock, and of unknown age, so it cannot prove that a clock is wrong.</remarks>
-    public Task HearAsync(NodeId from, HybridTime reading)
+    public async Task<bool> HearAsync(NodeId from, HybridTime reading)
     {
         lock (_lock)
         {
             var (systemTime, trust) = _clock.Read();
             if (trust.IsConfirmed)
             {
-                return Task.CompletedTask;
+                return true;
             }
 
             if ((UnixTime.From(systemTime) - reading.Physical).Duration() <= trust.Limit)
             {
                 _agreeing.Add(from);
                 _clock.Judge(now => now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now);
-                return Task.CompletedTask;
+                return true;
             }
 
             if (_compared.Contains(from))
             {
-                return Task.CompletedTask;
+                return true;
             }
 
             _clock.Judge(static now => now.InDoubt());
         }
 
-        return CompareAsync();
+        await CompareAsync();
+        return _clock.State != ClockState.Checking;
     }
 
     /// <inheritdoc/>
@@ -133,7 +134,8 @@ internal sealed class ClockMonitor : IBackgroundJob
                 return;
             }
 
-            var trust = _clock.Judge(now => now.After(answers.ConvertAll(SampleOf), CountVoters()));
+            _clock.CorrectedMembers = [.. answers.Where(static answer => answer.Clock.IsCorrected).Select(static answer => answer.From)];
+            var trust = _clock.Judge(now => Verdict(now, answers));
             _compared.UnionWith(answers.Select(static answer => answer.From));
             _compared.UnionWith(_older);
             Announce(trust);
@@ -169,12 +171,13 @@ internal sealed class ClockMonitor : IBackgroundJob
             // Requests are being refused, so the verdict does not wait for a silent member.
             if (_clock.State == ClockState.Checking)
             {
-                _clock.Judge(now => now.ByMajority(answers.ConvertAll(SampleOf), CountVoters()) ?? now);
+                _clock.Judge(now => now.ByMajority(answers.ConvertAll(SampleOf), Members) ?? now);
             }
         }
     }
 
-    private int CountVoters() => Members - _older.Count(member => _cluster.Now.Ring.Member(member) is not null);
+    private ClockTrust Verdict(ClockTrust before, List<Answer> answers) =>
+        before.After(answers.ConvertAll(SampleOf), Members, _older.Count(member => _cluster.Now.Ring.Member(member) is not null));
 
     private ClockSample SampleOf(Answer answer) =>
         _clock.Compare(answer.Clock.SystemTime, answer.Sent, answer.Arrived) with

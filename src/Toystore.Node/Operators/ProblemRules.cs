@@ -33,7 +33,7 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.ClockSkew,
             [member.Id],
-            $"The clock of {member.Id} is {Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leaves leading to other nodes.",
+            $"The clock of {member.Id} is {Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leads only where no other node can.",
             "Fix NTP on its machine (`timedatectl` shows the state). The node recovers without a restart."
         );
 

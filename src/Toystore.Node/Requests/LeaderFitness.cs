@@ -42,7 +42,7 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
 
     /// <summary>True if this node leaves a slot to its other owners, whatever the state of its disk.</summary>
     public bool HasResigned(Slot slot) =>
-        IsCutOff(slot) || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && cluster.Now.Ring.Owners(slot).Length > 1);
+        IsCutOff(slot) || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && HasOwnerWithRightClock(slot));
 
     /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
     public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;
@@ -89,6 +89,12 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
         Volatile.Write(ref _probationEnd, Deadline.After(Probation, time).Timestamp);
         return true;
     }
+
+    private bool HasOwnerWithRightClock(Slot slot) =>
+        Array.Exists(
+            cluster.Now.Ring.Owners(slot).ToArray(),
+            owner => owner != cluster.Now.Self && leaders.CanReach(owner) && !time.CorrectedMembers.Contains(owner)
+        );
 
     private sealed record DiskRefusal(PeerReply.Refused Reply, Deadline Expiry);
 }

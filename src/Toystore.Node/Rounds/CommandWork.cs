@@ -116,7 +116,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         _keys.NotesEvents = parts.Streams.AreEventsWanted;
 
         _round.Commit = new PendingCommit(Authority, _round.Deadline);
-        _round.Opened = new OpenedKeys(Authority, _round.Commit, _keys, _reads, _round.Deadline);
+        _round.Opened = new OpenedKeys(Authority, _round.Commit, _keys, _reads, _round.Deadline) { ClockShifts = round.ClockShifts };
         _round.Changes = new JobChanges(Authority, _round.Commit, _round.Opened, _uncommitted, _round.Deadline);
         _round.Opened.BeginNamed(_requests, round.Reads);
     }

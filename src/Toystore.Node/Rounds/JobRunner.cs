@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -103,6 +105,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         var attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
         while (true)
         {
+            if (Parts.Coordination.Clock.State == ClockState.Checking)
+            {
+                return JobOutcome.Replied(Errors.Of(ErrorCause.Transient, ClusterClock.Checking));
+            }
+
             if (opened.ClockShifts != Parts.Coordination.Clock.Shifts)
             {
                 return JobOutcome.NextRound; // the round's time was wrong

@@ -50,7 +50,7 @@ internal sealed class OpenedKeys(
     public bool HasLoaded { get; private set; }
 
     /// <summary>The shifts of the node's clock when the round took its time.</summary>
-    public int ClockShifts { get; } = authority.Parts.Coordination.Clock.Shifts;
+    public required int ClockShifts { get; init; }
 
     /// <summary>The time spent loading keys.</summary>
     public TimeSpan LoadTime { get; private set; }

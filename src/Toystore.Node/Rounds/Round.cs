@@ -45,6 +45,7 @@ internal sealed partial class Round(LeaderParts parts)
         Activity.Current = span;
         var start = new RoundStart(
             _cluster,
+            _coordination.Clock.Shifts,
             _coordination.Time.GetUtcNow(),
             _coordination.Time.GetTimestamp(),
             new DigestReads(_coordination, _cluster)

@@ -131,7 +131,8 @@ internal enum LeadNeed
 
 /// <summary>The things that all work of a round shares.</summary>
 /// <param name="Cluster">The topology.</param>
+/// <param name="ClockShifts">The shifts of the node's clock before it was read.</param>
 /// <param name="Now">The time at which its operations run.</param>
 /// <param name="Timestamp">The same moment on the monotonic clock.</param>
 /// <param name="Reads">The reads of its keys.</param>
-internal sealed record RoundStart(ClusterSnapshot Cluster, DateTimeOffset Now, long Timestamp, DigestReads Reads);
+internal sealed record RoundStart(ClusterSnapshot Cluster, int ClockShifts, DateTimeOffset Now, long Timestamp, DigestReads Reads);

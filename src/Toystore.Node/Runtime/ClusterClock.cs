@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Clocks;
 
 namespace Toystore.Node.Runtime;
@@ -45,6 +46,9 @@ internal sealed class ClusterClock : TimeProvider
 
     /// <summary>The number of times that a verdict has changed this node's time.</summary>
     public int Shifts => _shifts;
+
+    /// <summary>The other members whose clocks were wrong at the last comparison.</summary>
+    public IReadOnlyList<NodeId> CorrectedMembers { get; set; } = [];
 
     public override long TimestampFrequency => _system.TimestampFrequency;
 

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Agreement;
+using Toystore.Core.Clocks;
 using Toystore.Core.Healing;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
@@ -198,7 +199,10 @@ internal sealed class World : IClusterUnderTest
 
     public bool HadUndetectableRollBack => Nodes.Exists(static node => node.HadUndetectableRollBack);
 
-    public DateTimeOffset WallClock(int node) => Nodes[node].Engine?.Clock.GetUtcNow() ?? Nodes[node].Clock.GetUtcNow();
+    public DateTimeOffset WallClock(int node) =>
+        Nodes[node].Engine?.Clock is { } own && (Shape.HasWrongClock || own.State != ClockState.Trusted)
+            ? own.GetUtcNow()
+            : Nodes[node].Clock.GetUtcNow();
 
     public ReadOnlyMemory<byte> OnDisk(int node, StoreKey key, bool synced) =>
         synced ? Nodes[node].Disk.Synced(key) : Nodes[node].Disk.Visible(key);

@@ -165,7 +165,38 @@ public sealed class WrongClockTests
             SetClock(cluster, 86_400, 1, 2);
             await cluster.PassAsync(300_000);
             AssertTime(cluster, 86_400, ClockState.Distrusted);
+            await cluster.PutAsync(0, "written ahead", "v");
+            SetClock(cluster, 0, 1, 2);
+            await cluster.PassAsync(900_000);
             Assert.All(cluster.Nodes, node => Assert.True(node.Engine.Floors[Slot.Of(key)].Physical <= UnixTime.From(cluster.Time.GetUtcNow())));
+        });
+
+    [Fact]
+    public void A_new_process_in_doubt_refuses_requests_while_no_member_reports_its_clock() =>
+        Run(Three, async (cluster, key) =>
+        {
+            await cluster.StopAsync(0);
+            SetClock(cluster, 60, 0);
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request =>
+                request is PeerRequest.HowAreYou ? Passage.LoseRequest : Passage.Deliver;
+            await cluster.StartAsync(0);
+            await cluster.PassAsync(5000);
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync(key));
+            Assert.Equal("nil", await TakeAsync(cluster, 1, key));
+            Assert.False((await cluster.Nodes[1].Engine.View.StatusAsync()).Healthy);
+            cluster.Heal();
+            await cluster.PassAsync(5000);
+            await AssertHeldAsync(cluster, key);
+        });
+
+    [Fact]
+    public void Updates_go_on_while_every_owner_has_a_wrong_clock() =>
+        Run(Three with { Members = 2 }, async (cluster, key) =>
+        {
+            SetClock(cluster, 60, 0);
+            SetClock(cluster, 120, 1);
+            await AssertHeldAsync(cluster, key);
+            Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync("count", new Update.Add(1)));
         });
 
     private static void Run(ClusterShape shape, Func<TestCluster, Key, Task> scenario) =>
