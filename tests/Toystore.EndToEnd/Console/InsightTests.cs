@@ -11,7 +11,7 @@ public sealed class InsightTests : RealProcessTests
     private const string Hot = "hot:<img src=x onerror=alert(1)>[red]";
     private const string Huge = "<b>log:</b>[/]-with-a-name-that-is-far-too-long-for-one-line-on-a-phone-0123456789012345678901234567890123456789";
     private const string Slow = "report:<script>alert(2)</script>";
-    private const string Script = "local n = 0 for i = 1, 5e6 do n = n + i % 7 end return 1";
+    private const string Script = "local n = 0 for i = 1, 3e6 do n = n + i % 7 end return 1";
 
     [Fact]
     public async Task The_slowest_hottest_and_biggest_keys_top_their_reports_in_the_CLI_HTTP_and_the_console()
@@ -27,23 +27,25 @@ public sealed class InsightTests : RealProcessTests
 
             // The script was sent to all three nodes, and two of them do not lead its key.
             Assert.Equal(3, slow.Count(static each => (string?)each!["key"] == Slow && (double)each["spent"]!["run"]! > 0));
-            var big = await GetAsync(node, "big");
-            Assert.Equal($"{Keys + 2} {Huge} list", $"{big["keys"]} {big["largest"]![0]!["key"]} {big["largest"]![0]!["type"]}");
+            var durations = slow.Select(static each => (double)each!["seconds"]!).ToList();
+            Assert.Equal(durations.OrderDescending(), durations);
         }
 
-        await ReadHotKeyAsync(cluster[3]); // samples expire
         foreach (var (verb, key) in new[] { ("hot", Hot), ("slow", Slow), ("big", Huge) })
         {
             Assert.Contains(key, (await cluster[2].RunAsync(verb, "--limit", "1")).Expect(0).Output, StringComparison.Ordinal);
         }
 
+        // Each node scans once: n2 for the CLI, n3 here, and n1 for the console.
+        var big = await GetAsync(cluster[3], "big");
+        Assert.Equal($"{Keys + 2} {Huge} list", $"{big["keys"]} {big["largest"]![0]!["key"]} {big["largest"]![0]!["type"]}");
         await CheckConsoleAsync(cluster);
     }
 
     private static async Task CheckConsoleAsync(RealCluster cluster)
     {
         await using var browser = await Browser.StartAsync();
-        await ReadHotKeyAsync(cluster[3]);
+        await ReadHotKeyAsync(cluster[3]); // samples expire
         var visit = await browser.OpenAsync(cluster[1], "insight");
         await visit.PressAsync("Scan");
         await visit.SeesAsync("Done: 100,002 keys");
