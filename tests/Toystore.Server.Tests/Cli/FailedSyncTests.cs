@@ -69,7 +69,7 @@ public sealed class FailedSyncTests : IDisposable
         using var terminal = new TestTerminal();
         var (files, plan) = (new InitFiles(_disk.Root), InitPlan.InContainers(InitKind.Compose, "3"));
         AssertNames(
-            "cluster.json.new",
+            ".gitignore.new", // the first file
             await Record.ExceptionAsync(() => files.WriteAsync(plan, replaces: false, terminal.Open(), Cancel))
         );
         Assert.False(File.Exists(_disk["cluster.json"]));
