@@ -9,6 +9,8 @@ namespace Toystore;
 /// <param name="inner">The store that gets the calls.</param>
 public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock, IHasDatabase
 {
+    private object? _passesRequests; // a boxed bool, so that threads can share it
+
     /// <inheritdoc/>
     public virtual JsonSerializerOptions? JsonOptions => inner.JsonOptions;
 
@@ -87,8 +89,19 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
         inner.ExecuteAsync(command, cancellationToken);
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// A wrapper that overrides <see cref="ExecuteAsync"/> must override this too, or it is refused: requests would bypass the wrapper's
+    /// key prefix or filter.
+    /// </remarks>
     public virtual ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-        inner.RunAsync(request, cancellationToken);
+        PassesRequests()
+            ? inner.RunAsync(request, cancellationToken)
+            : new(
+                new CommandOutcome.Invalid($"{GetType().Name} overrides ExecuteAsync. Override RunAsync too, for transactions and scripts.")
+                {
+                    IsNotOffered = true,
+                }
+            );
 
     /// <inheritdoc/>
     public virtual ValueTask<long> PublishAsync(
@@ -100,4 +113,13 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
     /// <inheritdoc/>
     public virtual IAsyncEnumerable<ChannelEvent> ListenAsync(string channel, CancellationToken cancellationToken = default) =>
         inner.ListenAsync(channel, cancellationToken);
+
+    private static bool IsOverridden<T>(Func<T, CancellationToken, ValueTask<CommandOutcome>> call) =>
+        call.Method.DeclaringType != typeof(DelegatingToystore);
+
+    private bool PassesRequests()
+    {
+        _passesRequests ??= !IsOverridden<KeyCommand>(ExecuteAsync) || IsOverridden<CommandRequest>(RunAsync);
+        return _passesRequests is true;
+    }
 }

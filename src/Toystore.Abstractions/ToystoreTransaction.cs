@@ -9,8 +9,8 @@ namespace Toystore;
 
 /// <summary>
 /// Conditions and writes on keys of any slots, which are applied together or not at all. All conditions are checked before the first
-/// write, whatever the order of the calls. Nothing is locked or written before <see cref="CommitAsync"/>. Only <c>GetAsync</c> may be called
-/// concurrently.
+/// write, whatever the order of the calls. Nothing is locked or written before <see cref="CommitAsync"/>. Only <c>GetAsync</c> may be
+/// called concurrently.
 /// </summary>
 public sealed class ToystoreTransaction
 {
@@ -140,7 +140,7 @@ public sealed class ToystoreTransaction
     public ToystoreTransaction Expire(Key key, TimeSpan expiry) =>
         TimeToLive.MillisecondsOf(_store, expiry) is { } milliseconds ? Call("PEXPIRE", key, milliseconds) : Call("PERSIST", key);
 
-    /// <summary>Runs a Lua script, as <see cref="ToystoreTransactions.EvaluateAsync"/> does. Its error fails the whole transaction.</summary>
+    /// <summary>Runs a Lua script, as <see cref="ToystoreTransactions.EvaluateAsync"/> does. An error fails the transaction.</summary>
     public ToystoreTransaction Evaluate(string script, IReadOnlyList<Key> keys, IReadOnlyList<object>? arguments = null) =>
         Append(ToystoreTransactions.EvalOf(script, keys, arguments));
 
@@ -149,7 +149,7 @@ public sealed class ToystoreTransaction
 
     /// <summary>
     /// Checks the conditions and applies the commands, atomically. Needs a majority of each key's owners. Calling it again sends the same
-    /// transaction again. A write of more than 10,000 records or 32 MiB is stored in parts, which a crash may interrupt.
+    /// transaction again. It may change up to 5,000 keys and elements, with 32 MiB in all.
     /// </summary>
     /// <exception cref="ToystoreException">Nothing was written because a command failed or the cluster is unavailable, or the outcome is
     /// unknown (<see cref="ToystoreException.MayBeDone"/>): then either everything is written or nothing.</exception>

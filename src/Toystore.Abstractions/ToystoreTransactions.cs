@@ -18,7 +18,7 @@ public static class ToystoreTransactions
     /// Lets <paramref name="build"/> fill a transaction, and commits it. If a value that it read through the transaction has changed
     /// meanwhile, it is called again with a new transaction, for up to 5 seconds. Other failed conditions are returned, not retried.
     /// </summary>
-    /// <exception cref="ToystoreException">The commit failed, or the values kept changing (<see cref="ToystoreError.Conflict"/>).</exception>
+    /// <exception cref="ToystoreException">The commit failed, or conflicts went on (<see cref="ToystoreError.Conflict"/>).</exception>
     public static async ValueTask<TransactionResult> TransactAsync(
         this IToystore store,
         Func<ToystoreTransaction, Task> build,
@@ -26,7 +26,7 @@ public static class ToystoreTransactions
     )
     {
         ArgumentNullException.ThrowIfNull(build);
-        var backoff = new ConflictBackoff(RetryTime, TimeProvider.System);
+        ConflictBackoff? backoff = null;
         do
         {
             var transaction = store.CreateTransaction();
@@ -36,6 +36,8 @@ public static class ToystoreTransactions
             {
                 return result;
             }
+
+            backoff ??= new ConflictBackoff(RetryTime, TimeProvider.System); // so that even a slow function is retried
         } while (await backoff.TryWaitAsync(cancellationToken));
 
         throw new ToystoreException("The transaction was not committed, because other clients kept changing its keys. Retry, or use a script.")

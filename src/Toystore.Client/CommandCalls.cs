@@ -8,11 +8,15 @@ namespace Toystore.Client;
 /// <summary>The requests for commands and channels, and the outcomes of their answers.</summary>
 internal static class CommandCalls
 {
-    // The reads that the typed collections send. Any other command is taken for a write, and never sent twice.
-    private static readonly FrozenSet<string> Reads = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase,
-        ["GET", "PTTL", "HGET", "HMGET", "HEXISTS", "HLEN", "SISMEMBER", "SCARD", "ZSCORE", "ZREVRANK", "ZRANGE", "ZCARD", "LLEN"]
-    );
+    // Any other command is taken for a write, and never sent twice. The command table would add all commands to a trimmed application.
+    private static readonly FrozenSet<string> Reads = """
+        BITCOUNT BITFIELD_RO BITPOS DIGEST DUMP EVAL_RO EXISTS EXPIRETIME GEODIST GEOHASH GEOPOS GEORADIUS_RO GEORADIUSBYMEMBER_RO GEOSEARCH
+        GET GETBIT GETRANGE HEXISTS HEXPIRETIME HGET HGETALL HKEYS HLEN HMGET HPEXPIRETIME HPTTL HRANDFIELD HSCAN HSTRLEN HTTL HVALS LCS
+        LINDEX LLEN LPOS LRANGE MEMORY MGET OBJECT PEXPIRETIME PFCOUNT PTTL SCARD SDIFF SINTER SINTERCARD SISMEMBER SMEMBERS SMISMEMBER
+        SORT_RO SRANDMEMBER SSCAN STRLEN SUBSTR SUNION TOUCH TTL TYPE XINFO XLEN XPENDING XRANGE XREAD XREVRANGE ZCARD ZCOUNT ZDIFF ZINTER
+        ZINTERCARD ZLEXCOUNT ZMSCORE ZRANDMEMBER ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYLEX ZREVRANGEBYSCORE ZREVRANK
+        ZSCAN ZSCORE ZUNION
+        """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private static readonly FrozenSet<string> Blocking = FrozenSet.Create(
         StringComparer.OrdinalIgnoreCase,

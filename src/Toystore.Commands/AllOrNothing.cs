@@ -17,6 +17,15 @@ namespace Toystore.Commands;
 /// </summary>
 internal static class AllOrNothing
 {
+    // A round stores 10,000 records at once. The other half is left for the jobs before this one.
+    private const int RecordsMax = 5000;
+    private const int BytesMax = 32 << 20;
+
+    private static readonly Reply TooLarge = Errors.Of(
+        ErrorCause.TooLarge,
+        $"A transaction or script may change {RecordsMax} keys and elements, with {BytesMax >> 20} MiB in all; nothing was done. Split it."
+    );
+
     private static readonly ReadOnlyMemory<byte> Set = "set"u8.ToArray();
     private static readonly StoreCommand Expect = Marker("toy.expect", 4);
     private static readonly StoreCommand Commit = Marker("toy.commit", 1);
@@ -57,7 +66,7 @@ internal static class AllOrNothing
         };
 
     /// <summary>Returns the reply with which a transaction is rolled back after the request at an index; null if it goes on.</summary>
-    public static Reply? RollbackAfter(IReadOnlyList<Words> requests, Reply[] replies, int index)
+    public static Reply? RollbackAfter(IReadOnlyList<Words> requests, Reply[] replies, int index, ReadOnlySpan<Change> changes)
     {
         if (!ReferenceEquals(requests[^1].Command, Commit))
         {
@@ -70,6 +79,11 @@ internal static class AllOrNothing
             return error.Cause is null or ErrorCause.WrongType ? Explained(error, request) : error;
         }
 
+        if (index == requests.Count - 1)
+        {
+            return FitInOneWrite(changes) ? null : TooLarge;
+        }
+
         if (index == 0 || !ReferenceEquals(request.Command, Expect) || !request.TryInteger(1, out var number))
         {
             return null;
@@ -77,6 +91,27 @@ internal static class AllOrNothing
 
         var (kind, value) = PartsOf(CommandOutcomes.Of(replies[index - 1]));
         return Ascii.Equals(request.Word(2), kind) && request.Word(3).SequenceEqual(value.Span) ? null : Reply.Of(number);
+    }
+
+    private static bool FitInOneWrite(ReadOnlySpan<Change> changes)
+    {
+        var keys = new HashSet<OpenKey>();
+        var (elements, bytes) = (0, 0L);
+        foreach (var change in changes)
+        {
+            if (change is Change.OfElement element)
+            {
+                keys.Add(element.Key);
+                elements++;
+                bytes += element.After?.Length ?? 0;
+            }
+            else if (change is Change.OfKey whole)
+            {
+                keys.Add(whole.Key);
+            }
+        }
+
+        return keys.Count + elements <= RecordsMax && bytes + keys.Sum(static key => key.Content.String?.Bytes.Length ?? 0L) <= BytesMax;
     }
 
     private static StoreCommand ForNodes(StoreCommand command) =>

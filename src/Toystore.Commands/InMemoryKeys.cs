@@ -6,7 +6,7 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Commands;
 
-/// <summary>Copies the keys of an <see cref="InMemoryToystore"/> into a keyspace, and their changes back. Requires the store's lock.</summary>
+/// <summary>Copies the keys of an <see cref="InMemoryToystore"/> into a keyspace, and their changes back. Requires its lock.</summary>
 internal sealed class InMemoryKeys(InMemoryToystore store)
 {
     private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Access;
 
@@ -176,7 +177,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
                 return replies[index];
             }
 
-            if (AllOrNothing.RollbackAfter(requests, replies, index) is { } rollback)
+            if (AllOrNothing.RollbackAfter(requests, replies, index, CollectionsMarshal.AsSpan(_journal)[mark..]) is { } rollback)
             {
                 UndoTo(mark);
                 return rollback;

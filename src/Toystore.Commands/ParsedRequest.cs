@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Toystore.Commands;
 
-/// <summary>A request for <see cref="IToystore.RunAsync"/> or <see cref="IToystore.ExecuteAsync"/>, checked against the command table.</summary>
+/// <summary>A <see cref="CommandRequest"/> that has been checked against the command table.</summary>
 internal sealed class ParsedRequest
 {
     private readonly CommandRequest _request;
@@ -20,11 +20,11 @@ internal sealed class ParsedRequest
     /// <summary>The name of the request in metrics and spans.</summary>
     public string Name => _request.IsTransaction ? "exec" : Commands[0].Command!.Name;
 
-    /// <summary>True if a command may change keys.</summary>
-    public bool IsWrite => Commands.Any(static each => each.Command!.IsWrite);
+    /// <summary>True if a command may change keys or publish a message.</summary>
+    public bool IsWrite => Commands.Any(static each => each.Command!.IsWrite || each.Command.Publishes);
 
-    /// <summary>The greatest length to which a command pads a string, in bytes.</summary>
-    public long PaddedBytes => Commands.Max(static each => each.Command!.PadsTo?.Invoke(each)) ?? 0;
+    /// <summary>The total length to which the commands pad strings, in bytes.</summary>
+    public long PaddedBytes => Commands.Sum(static each => Math.Clamp(each.Command!.PadsTo?.Invoke(each) ?? 0, 0, int.MaxValue));
 
     /// <summary>Parses a request.</summary>
     /// <exception cref="CommandException">The request or one of its commands is invalid.</exception>

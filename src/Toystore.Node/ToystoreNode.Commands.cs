@@ -90,10 +90,22 @@ public sealed partial class ToystoreNode
 
     private async ValueTask<Reply> RunTransactionAsync(Job job, string name)
     {
-        var tickets = job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>().ToList();
+        var tickets = new List<WriteGate.Ticket>();
         try
         {
-            await Task.WhenAll(tickets.Select(static ticket => ticket.WaitAsync()));
+            foreach (var ticket in job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>())
+            {
+                if (ticket.MustWait)
+                {
+                    // The transaction must not wait for its own tickets.
+                    tickets.ForEach(static earlier => earlier.Dispose());
+                    tickets.Clear();
+                }
+
+                tickets.Add(ticket);
+                await ticket.WaitAsync();
+            }
+
             return FindCommands(job.IsWrite, out var problem) is { } commands ? await commands.RunAsync(job, name: name) : problem!;
         }
         finally

@@ -51,7 +51,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         try
         {
             var parsed = ParsedRequest.Of(request);
-            return (parsed.PaddedBytes, parsed.IsWrite || request.IsTransaction);
+            return (parsed.PaddedBytes, parsed.IsWrite);
         }
         catch (CommandException)
         {

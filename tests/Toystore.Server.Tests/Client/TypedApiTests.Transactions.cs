@@ -99,6 +99,7 @@ public abstract partial class TypedApiTests
             (ToystoreError.WrongType, "wrong kind", "EVAL", ["redis.call('LPUSH', KEYS[1], 1)", 1, "é"]),
             (ToystoreError.Invalid, "UNKNOWN café", "EVAL", ["return redis.error_reply('UNKNOWN café')", 0]),
             (ToystoreError.Invalid, "compiling", "EVAL", ["return (", 0]),
+            (ToystoreError.TooLarge, "Split it", "SADD", ["many", .. Enumerable.Range(0, 5000)]),
             (ToystoreError.Invalid, "wrong number", "HSET", ["h"]),
             (ToystoreError.Invalid, "not a command", "FLUSHALL", []),
             (ToystoreError.Invalid, "not a command", "toy.commit", []),
@@ -247,6 +248,15 @@ public abstract partial class TypedApiTests
         Assert.False(await Store.ExistsAsync("k", Cancel));
     }
 
+    [Fact]
+    public async Task A_transaction_does_not_bypass_a_wrapper_of_an_earlier_release()
+    {
+        var transaction = new PrefixedCommands(Store).CreateTransaction().Set("k", "v");
+        var error = await Assert.ThrowsAsync<ToystoreException>(() => transaction.CommitAsync(Cancel).AsTask());
+        Assert.Contains("Override RunAsync", error.Message, StringComparison.Ordinal);
+        Assert.False(await Store.ExistsAsync("k", Cancel));
+    }
+
     private static string ReplyText(CommandOutcome reply) =>
         reply switch
         {
@@ -261,5 +271,11 @@ public abstract partial class TypedApiTests
     {
         var words = command.Split(' ');
         return ReplyText(await Store.CallAsync(words[0], words[1..], Cancel));
+    }
+
+    private sealed class PrefixedCommands(IToystore inner) : DelegatingToystore(inner)
+    {
+        public override ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
+            base.ExecuteAsync(command with { Key = $"tenant:{command.Key}" }, cancellationToken);
     }
 }
