@@ -147,7 +147,7 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void When_the_leaders_disk_is_full_nobody_takes_its_place() =>
+    public void Without_ballots_nobody_takes_over_from_a_leader_with_a_full_disk() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 1);
