@@ -19,7 +19,7 @@ internal static class TokenBucket
         end
 
         local periods = math.max(0, math.floor((now - refilled) / period))
-        used = math.min(tonumber(used), limit) - periods * refill
+        used = used - periods * refill
         refilled = refilled + periods * period
         if used <= 0 then
           used, refilled = 0, now
@@ -30,7 +30,9 @@ internal static class TokenBucket
         end
 
         local missing = used + math.max(wanted, 1) - limit
-        if missing > 0 then
+        if used > limit then -- the limit was lowered, so the key may expire before the new refills add up
+          return {0, math.min(time_to_refill(missing), math.max(1, redis.call('PTTL', KEYS[1])))}
+        elseif missing > 0 then
           return {limit - used, time_to_refill(missing)}
         end
 

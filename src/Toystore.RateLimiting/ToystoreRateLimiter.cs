@@ -3,7 +3,7 @@ using Toystore.Core;
 
 namespace Toystore.RateLimiting;
 
-/// <summary>A rate limiter that shares its permits with all limiters of the same key, in any process. Safe to call from any thread.</summary>
+/// <summary>A rate limiter that shares its permits with all limiters of the same key, in any process. Thread-safe.</summary>
 /// <remarks>
 /// Call <see cref="RateLimiter.AcquireAsync"/>, which asks the cluster and never queues. <see cref="RateLimiter.AttemptAcquire"/> must not
 /// block, so it always fails. The state is in the cluster, so disposing a limiter changes nothing.

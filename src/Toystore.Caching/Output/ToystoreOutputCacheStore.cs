@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.OutputCaching;
-using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
 
@@ -17,7 +16,7 @@ namespace Toystore.Caching.Output;
 /// is dropped if they have changed. Tags that the endpoint adds later are covered by <see cref="AnyTag"/>.
 /// </para>
 /// </remarks>
-internal sealed class ToystoreOutputCacheStore(IToystore store, IOptions<ToystoreCacheOptions> options, IHttpContextAccessor requests)
+internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOptions options, IHttpContextAccessor requests)
     : IOutputCacheStore
 {
     // Every eviction deletes the version of this tag, before that of its own.
@@ -26,13 +25,13 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, IOptions<Toystor
     private static readonly TimeSpan RenderTimeMax = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(36_500);
 
-    private readonly TagVersions _tags = new(store, options.Value);
-    private readonly ReadOptions _read = new() { Policy = ConflictPolicy.LastWriteWins, Timeout = options.Value.Timeout };
+    private readonly TagVersions _tags = new(store, options);
+    private readonly ReadOptions _read = new() { Policy = ConflictPolicy.LastWriteWins, Timeout = options.Timeout };
     private readonly WriteOptions _write = new()
     {
         Policy = ConflictPolicy.LastWriteWins,
-        Timeout = options.Value.Timeout,
-        Durability = options.Value.Durability,
+        Timeout = options.Timeout,
+        Durability = options.Durability,
     };
 
     // Null if the call does not come from the middleware.
@@ -96,7 +95,7 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, IOptions<Toystor
     // Names are hashed, because they can be longer than a key, and can contain a request's headers.
     private static Guid IdOf(string name) => new(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())).AsSpan(0, 16));
 
-    private Key KeyOf(string key) => $"{options.Value.Prefix}output:{IdOf(key):N}";
+    private Key KeyOf(string key) => $"{options.Prefix}output:{IdOf(key):N}";
 
     // True if one of a response's tags may have been evicted since its request looked in the cache.
     private async Task<bool> MayBeEvictedAsync(List<TagVersion> versions, CancellationToken cancellationToken)

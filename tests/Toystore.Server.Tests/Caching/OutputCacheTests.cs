@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Caching;
 using Toystore.Core;
@@ -45,6 +46,35 @@ public sealed class OutputCacheTests
         Assert.Equal("1", await site.TextAsync(path));
         Assert.Equal(expected, await site.TextAsync(path));
         Assert.Equal(expected, await site.TextAsync(path));
+    }
+
+    [Fact]
+    public async Task A_tagged_response_is_not_stored_without_a_lookup_of_its_own()
+    {
+        await using var site = await StartSiteAsync(_store, () =>
+        {
+            _store.IsAvailable = true;
+            return Task.FromResult("page");
+        });
+        _store.IsAvailable = false;
+        await site.TextAsync("/tagged");
+        Assert.Empty(await KeysAsync("cache:output:"));
+        await site.TextAsync("/tagged");
+        Assert.Single(await KeysAsync("cache:output:"));
+    }
+
+    [Fact]
+    public async Task The_prefix_of_the_output_cache_does_not_move_sessions()
+    {
+        await using var services = new ServiceCollection()
+            .AddSingleton<IToystore>(_store)
+            .AddToystoreDistributedCache()
+            .AddToystoreOutputCache(static options => options.Prefix = "pages:")
+            .BuildServiceProvider();
+        await services.GetRequiredService<IOutputCacheStore>().SetAsync("page", [1], null, Hour, Cancel);
+        await services.GetRequiredService<IDistributedCache>().SetStringAsync("session", "ann", Cancel);
+        Assert.Single(await KeysAsync("pages:"));
+        Assert.Single(await KeysAsync("cache:session"));
     }
 
     [Fact]

@@ -42,6 +42,12 @@ public sealed class RateLimitMiddlewareTests
             await using var one = await StartAsync(first, Register);
             await using var two = await StartAsync(second, Register);
             await using var three = await StartAsync(third, Register);
+            foreach (var node in nodes)
+            {
+                using var probe = new ToystoreRateLimiter(node, $"{limit.PermitsPerPeriod}:api:", limit);
+                await RedisServer.UntilAsync("the key has a leader", async () => (await probe.AcquireAsync(0, Cancel)).IsAcquired);
+            }
+
             TestSite[] sites = [one, two, three];
             var responses = await Task.WhenAll(Enumerable.Range(0, 120).Select(index => sites[index % 3].GetAsync("/api")));
             Assert.Equal([new(200, 50), new(429, 70)], responses.CountBy(static each => each.Status).OrderBy(static each => each.Key));

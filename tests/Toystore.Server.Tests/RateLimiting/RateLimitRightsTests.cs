@@ -10,7 +10,7 @@ public sealed class RateLimitRightsTests
 
     [Theory]
     [InlineData("+%writer ~own")]
-    [InlineData("+eval +time +get +set ~own")]
+    [InlineData("+eval +time +get +set +pttl ~own")]
     public async Task The_documented_rights_suffice_and_a_missing_right_never_allows_a_request(string rules)
     {
         await using var server = await GuardedServer.StartAsync();

@@ -53,6 +53,16 @@ public sealed class ToystoreRateLimiterTests
     }
 
     [Fact]
+    public async Task An_instance_with_a_lower_limit_frees_no_permits_for_the_others()
+    {
+        var (high, low) = (RateLimit.TokenBucket(100, 1, Minute), RateLimit.TokenBucket(10, 1, Minute));
+        Assert.Equal("ok", await AcquireAsync(_store, high, 100));
+        _time.Advance(Minute);
+        Assert.Equal("5400000", await AcquireAsync(_store, low, 1));
+        Assert.Equal("ok 60000", await AcquireAsync(_store, high, 1, 1));
+    }
+
+    [Fact]
     public async Task The_largest_limit_is_exact() =>
         Assert.Equal(
             "ok ok 3153600000000",
