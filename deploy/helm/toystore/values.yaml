@@ -1,6 +1,6 @@
 # docs/operations/helm.md explains how to install this chart.
 
-# Required: a GUID, for example from uuidgen. Never change it.
+# Required: a GUID, such as the one in the cluster.json of `toystore init`. Never change it.
 clusterId: ""
 # The number of founders. Never change it: scaling the StatefulSet neither adds nor removes members.
 nodes: 3
@@ -23,6 +23,8 @@ announce: ""
 
 # More properties of cluster.json, such as { diskReserve: 2048 }. Put "on" and "off" in quotes.
 settings: {}
+# More environment variables, each a { name, value }.
+env: []
 
 # A node sizes its heap and caches by its memory limit, and needs at least 1Gi.
 resources:

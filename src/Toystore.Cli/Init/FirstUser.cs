@@ -37,13 +37,20 @@ internal static class FirstUser
             plan is { Kind: InitKind.Kubernetes, PublicHost: null }
                 ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"
                 : "";
+        var afterRenewal = plan.Kind switch
+        {
+            InitKind.Systemd => "copy each .pem file to its machine",
+            InitKind.Compose => "restart the containers one by one",
+            InitKind.Kubernetes => "update the Secret toystore-tls the way you created it",
+            _ => throw new InvalidOperationException($"nothing runs a cluster for {plan.Kind}"),
+        };
         return string.Create(
             CultureInfo.InvariantCulture,
             $"""
-            Then, here, add the user and connect:
+            Then, here, with toystore and redis-cli on the PATH, add the user and connect:
                 cd {InitFiles.ShellWord(directory)}{forward}
                 set -a; . ./toystore.env; TOYSTORE_NODES=https://{http}; TOYSTORE_CA=$PWD/certs/ca.pem; set +a
-                until toystore status; do sleep 2; done
+                for attempt in $(seq 30); do toystore status && break; sleep 2; done
                 toystore user import users.acl
                 REDISCLI_AUTH=$(cat app.secret) redis-cli --tls --cacert certs/ca.pem -h {redis.Host} -p {redis.Port} --user app set greeting hello
             Give applications a copy of certs/ca.pem. This prints the .NET connection string for AddToystoreClient:
@@ -51,7 +58,8 @@ internal static class FirstUser
             And this one is for StackExchange.Redis, with options.TrustIssuer("ca.pem"):
                 echo "{string.Join(',', members.Select(member => member.Redis))},ssl=true,user=app,password=$(cat app.secret)"
 
-            The certificates expire in a year: renew them with `toystore certificates renew certs`. Keep certs/ca.key off the nodes.
+            The certificates expire in a year: run `toystore certificates renew certs`, then {afterRenewal}.
+            Keep certs/ca.key off the nodes.
             """
         );
     }

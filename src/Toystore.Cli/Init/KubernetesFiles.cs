@@ -86,7 +86,7 @@ internal static class KubernetesFiles
                 Next:
                   1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
                      Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
-                  2. kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
+                  2. {{CreateNamespace(plan)}}kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
                   3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m
                 {{Audience(plan)}}
                 """
@@ -100,6 +100,9 @@ internal static class KubernetesFiles
                 For a namespace other than {plan.Namespace}, or clients outside Kubernetes, run init with --namespace or --announce.
                 """
             : $"Applications find the cluster at {Scheme(plan)}://{plan.Members[0].Http}, Redis clients at {plan.Members[0].Redis}, and Sentinel clients at {plan.SentinelOf(plan.Members[0])}. Each further node has the next port.";
+
+    private static string CreateNamespace(InitPlan plan) =>
+        plan.Namespace == "default" ? "" : $"Unless it exists: kubectl create namespace {plan.Namespace}\n     ";
 
     private static string Scheme(InitPlan plan) => plan.UsesTls ? "https" : "http";
 

@@ -95,12 +95,13 @@ public sealed class HelmChartTests : DeploymentTests
     public async Task Values_set_the_resources_the_placement_and_the_bucket()
     {
         var objects = await RenderAsync(
-            "resources.limits.memory=8Gi,storage.size=40Gi,storage.className=ssd,nodeSelector.pool=data,backup.to=s3://b/p,backup.credentialsSecret=aws"
+            "resources.limits.memory=8Gi,storage.size=40Gi,storage.className=ssd,nodeSelector.pool=data,backup.to=s3://b/p,backup.credentialsSecret=aws,env[0].name=TZ,env[0].value=UTC"
         );
         var set = objects["StatefulSet/toystore"].At("spec");
         var (container, claim) = (set.At("template/spec/containers/0"), set.At("volumeClaimTemplates/0/spec"));
         Assert.Equal(("8Gi", "aws"), (container.Text("resources/limits/memory"), container.Text("envFrom/1/secretRef/name")));
         Assert.Equal(("40Gi", "ssd"), (claim.Text("resources/requests/storage"), claim.Text("storageClassName")));
+        Assert.Equal("UTC", container.Text("env/2/value"));
         Assert.Equal("data", set.Text("template/spec/nodeSelector/pool"));
         Assert.Equal("--backup-to=s3://b/p", container.Items("args").Last().ToString());
     }

@@ -72,6 +72,9 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             - { name: TOYSTORE_REDIS, value: "0.0.0.0:7101" }
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
           envFrom:
             - secretRef: { name: {{ .Values.secret | quote }} }
             {{- with $backup.credentialsSecret }}
