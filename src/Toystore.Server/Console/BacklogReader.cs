@@ -20,12 +20,13 @@ internal static class BacklogReader
         var replies = await Task.WhenAll(
             AskAsync("ZCOUNT", queue.Waiting, "-inf", nowMs),
             AskAsync("ZCOUNT", queue.Waiting, $"({nowMs}", "+inf"),
-            AskAsync("ZCARD", queue.Leased),
+            AskAsync("ZCOUNT", queue.Leased, $"({nowMs}", "+inf"),
             AskAsync("ZCARD", queue.Dead),
+            AskAsync("ZCOUNT", queue.Leased, "-inf", nowMs),
             AskAsync("ZRANGEBYSCORE", queue.Waiting, 0, nowMs, "WITHSCORES", "LIMIT", 0, 1)
         );
         var counts = Array.ConvertAll(replies[..^1], static reply => ((CommandOutcome.Number)reply).Value);
-        return new QueueBacklog(counts[0], counts[1], counts[2], counts[3])
+        return new QueueBacklog(counts[0], counts[1], counts[2], counts[3], counts[4])
         {
             LongestWait =
                 replies[^1] is CommandOutcome.Many([_, CommandOutcome.Text(var score)]) && Commands.Doubles.TryParse(score.Span, out var dueMs)
@@ -80,7 +81,7 @@ internal static class BacklogReader
 }
 
 /// <summary>The numbers of a work queue's jobs in each state.</summary>
-internal sealed record QueueBacklog(long Ready, long Delayed, long Leased, long Dead)
+internal sealed record QueueBacklog(long Ready, long Delayed, long Leased, long Dead, long ExpiredLeases)
 {
     /// <summary>The time since the oldest ready job became due; null if none is ready.</summary>
     public TimeSpan? LongestWait { get; init; }

@@ -11,15 +11,23 @@ internal static class ElementEdit
     /// <summary>The largest value that can be edited, in bytes. Even if every byte is escaped, it fits a message to the node.</summary>
     public const int BytesMax = 64 << 10;
 
-    /// <summary>Returns the right to edit the elements of a type; null if they have nothing to edit.</summary>
-    public static Right? RightFor(CollectionType type) =>
-        type switch
-        {
-            CollectionType.Hash => Rights.Of("hsetex"),
-            CollectionType.SortedSet => Rights.Of("zadd"),
-            CollectionType.List => Rights.Of("lset"),
-            _ => null,
-        };
+    private const int ItemIndexMax = 100_000;
+
+    /// <summary>True if the elements of a type can be edited, and a user may run every command that saving takes.</summary>
+    public static bool IsAllowed(Permit? permit, Key key, CollectionType type)
+    {
+        return permit?.May(Rights.Of("multi")) == true
+            && permit.May(Rights.Of("exec"))
+            && type switch
+            {
+                CollectionType.Hash => May("hget", KeyUse.Read) && May("hsetex", KeyUse.Write),
+                CollectionType.SortedSet => May("zscore", KeyUse.Read) && May("zadd", KeyUse.Write),
+                CollectionType.List => May("lindex", KeyUse.Read) && May("llen", KeyUse.Read) && May("lset", KeyUse.Write),
+                _ => false,
+            };
+
+        bool May(string command, KeyUse use) => permit.May(Rights.Of(command), key.Span, use);
+    }
 
     /// <summary>
     /// Gives an element the value or score of <paramref name="edited"/>, and keeps its expiry. Returns
@@ -52,6 +60,11 @@ internal static class ElementEdit
         // The item's index changes with every push and pop at the head, so it is looked up by the item's position.
         async Task<CommandOutcome> SaveItemAsync()
         {
+            if (await ReadItemAsync() is ElementReadOutcome.Page { Elements: [] })
+            {
+                return new CommandOutcome.ConditionFailed(0);
+            }
+
             var options = new ElementReadOptions { Limit = ElementReadOptions.LimitMax };
             var index = 0L;
             long? length = null;
@@ -70,18 +83,32 @@ internal static class ElementEdit
                 index += before;
                 if (before < page.Elements.Count)
                 {
-                    return await CommitAsync(
+                    var saved = await CommitAsync(
                         Expect(shown.Value, "LINDEX", name, index),
                         ToystoreCommand.Of("LLEN", name) with { Expected = new CommandOutcome.Number(length.Value) },
                         ToystoreCommand.Of("LSET", name, index, edited.Value)
                     );
+                    return saved is CommandOutcome.Many && await HasMissedItemAsync()
+                        ? new CommandOutcome.Unknown("The list moved during the save, so an equal item may have been changed instead.")
+                        : saved;
                 }
 
                 options = options with { After = page.Next };
-            } while (options.After is not null && index < length);
+            } while (options.After is not null && index < ItemIndexMax);
 
-            return new CommandOutcome.ConditionFailed(0);
+            return options.After is null
+                ? new CommandOutcome.ConditionFailed(0)
+                : new CommandOutcome.Invalid($"Only the first {Figures.Count(ItemIndexMax)} items can be edited here. Use LSET.");
         }
+
+        // A pop and a push just before the commit pass both conditions if they move an equal item to the index.
+        async Task<bool> HasMissedItemAsync() =>
+            !ElementText.HaveSameContent(shown, edited)
+            && await ReadItemAsync() is ElementReadOutcome.Page page
+            && page.Elements.All(item => ElementText.HaveSameContent(item, shown));
+
+        ValueTask<ElementReadOutcome> ReadItemAsync() =>
+            store.GetElementsAsync(key, new ElementReadOptions { Name = shown.Name }, cancellationToken);
 
         ValueTask<CommandOutcome> CommitAsync(params ToystoreCommand[] commands) =>
             store.RunAsync(new CommandRequest(commands) { IsTransaction = true, Database = Databases.Of(key.Span) }, cancellationToken);

@@ -19,6 +19,17 @@ internal sealed class KeyCountCache(IToystore store, TimeProvider time)
     private long? _began;
     private KeyCounts? _counts;
 
+    private Task Running
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _counting.IsCompleted ? Task.CompletedTask : _counting;
+            }
+        }
+    }
+
     /// <summary>
     /// Returns the number of keys that a user may read in each database. A number is null if the owners cannot tell, or if the user may
     /// list only some of the keys.
@@ -30,6 +41,7 @@ internal sealed class KeyCountCache(IToystore store, TimeProvider time)
             return new long?[Databases.Count];
         }
 
+        await Running.WaitAsync(cancellationToken); // it may have begun before the caller's last write
         await RefreshAsync(ageMax).WaitAsync(cancellationToken);
         lock (_lock)
         {

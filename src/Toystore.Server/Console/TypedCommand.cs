@@ -15,6 +15,7 @@ internal sealed class TypedCommand
     private const string ClusterModeHint = ". With --redis-mode cluster, Redis commands can only use database 0.";
 
     private readonly WordList _words;
+    private readonly WordList _command; // the words without a leading TOY.CONSISTENCY r w
     private readonly bool _isWellQuoted;
     private readonly string _name;
     private readonly string _subcommand;
@@ -25,10 +26,12 @@ internal sealed class TypedCommand
         using var request = new RespRequest();
         _isWellQuoted = InlineRequest.TryRead(Encoding.UTF8.GetBytes(line), request);
         _words = new WordList([.. Enumerable.Range(0, request.Count).Select(index => request[index].ToArray())]);
-        _name = request.Count > 0 ? request.Text(0).ToUpperInvariant() : "";
-        _subcommand = request.Count > 1 ? request.Text(1).ToUpperInvariant() : "";
+        var isWrapped = request.Count > 3 && request.Is(0, "TOY.CONSISTENCY"u8);
+        _command = isWrapped ? new WordList([.. _words.All.Skip(3)]) : _words;
+        _name = _command.Count > 0 ? _command.Text(0).ToUpperInvariant() : "";
+        _subcommand = _command.Count > 1 ? _command.Text(1).ToUpperInvariant() : "";
         Echo =
-            MayHaveSecret ? $"{(_name is "AUTH" or "HELLO" ? _name : $"{_name} {_subcommand}")} (arguments hidden)"
+            MayHaveSecret ? $"{(_name is "ACL" or "CONFIG" ? $"{_name} {_subcommand}" : _name)} (arguments hidden)"
             : line.Length > EchoCharsMax ? string.Concat(line.EnumerateRunes().Take(EchoCharsMax / 2)) + "…"
             : line;
     }
@@ -37,7 +40,18 @@ internal sealed class TypedCommand
     public string Echo { get; }
 
     /// <summary>True if the line may contain a password, and must stay out of the history.</summary>
-    public bool MayHaveSecret => (_name, _subcommand) is ("AUTH" or "HELLO", _) or ("ACL", "SETUSER");
+    public bool MayHaveSecret =>
+        (_name, _subcommand) switch
+        {
+            ("AUTH" or "HELLO" or "MIGRATE", _) or ("ACL", "SETUSER") => true,
+            ("CONFIG", "SET") => _command.All.Any(static word => IsSecretSetting(Encoding.Latin1.GetString(word.Span))),
+            _ => false,
+        };
+
+    /// <summary>True if the command may create or delete keys.</summary>
+    public bool MayWrite =>
+        _name is "FLUSHALL" or "FLUSHDB" or "EVALSHA" or "TOY.PUT" or "TOY.DEL"
+        || (_command.Count > 0 && _command.Command is { IsWrite: true });
 
     /// <summary>The database that a <c>SELECT</c> asks for; null for any other command.</summary>
     public int? Selects => _name == "SELECT" && int.TryParse(_subcommand, out var database) ? database : null;
@@ -62,29 +76,25 @@ internal sealed class TypedCommand
                 $"{_name} {_subcommand}"
             ),
             ("TOY.CONSISTENCY", _) when _words.Count == 3 => $"{NeedsConnection(_name)} Here, put the command after R and W.",
-            _ when _words.Command is { } command && command.Takes(_words.Count) && command.Waits(_words) =>
+            _ when _command.Command is { } command && command.Takes(_command.Count) && command.Waits(_command) =>
                 $"{NeedsConnection($"A blocking {_name}")} Here, use the non-blocking form.",
             _ => null,
         };
 
     /// <summary>Returns the effect of a command that the visitor has to confirm first; null if it needs no confirmation.</summary>
-    public string? WarningIn(int database)
-    {
-        // TOY.CONSISTENCY r w runs the command that follows it.
-        var words = _words.All.Skip(_name == "TOY.CONSISTENCY" ? 3 : 0).Take(2);
-        return words.Select(static word => Encoding.Latin1.GetString(word.Span).ToUpperInvariant()).ToArray() switch
+    public string? WarningIn(int database) =>
+        (_name, _subcommand) switch
         {
             _ when Refusal is not null => null,
-            ["FLUSHALL", ..] => "It deletes all keys in all databases, on every node. This cannot be undone.",
-            ["FLUSHDB", ..] => $"It deletes all keys in database {database}, on every node. This cannot be undone.",
-            ["SCRIPT", "FLUSH"] => "It removes the cached scripts. Clients have to load them again.",
-            ["CLIENT", "KILL"] => "It disconnects the matching clients of this node.",
-            ["CLIENT", "PAUSE"] => "It suspends the Redis clients of this node.",
-            ["ACL", "SETUSER" or "DELUSER"] => "It changes who can use the cluster, and may disconnect clients.",
-            ["CONFIG", "SET"] => "It changes a setting for other clients too.",
+            ("FLUSHALL", _) => "It deletes all keys in all databases, on every node. This cannot be undone.",
+            ("FLUSHDB", _) => $"It deletes all keys in database {database}, on every node. This cannot be undone.",
+            ("SCRIPT", "FLUSH") => "It removes the cached scripts. Clients have to load them again.",
+            ("CLIENT", "KILL") => "It disconnects the matching clients of this node.",
+            ("CLIENT", "PAUSE") => "It suspends the Redis clients of this node.",
+            ("ACL", "SETUSER" or "DELUSER") => "It changes who can use the cluster, and may disconnect clients.",
+            ("CONFIG", "SET") => "It changes a setting for other clients too.",
             _ => null,
         };
-    }
 
     /// <summary>Runs the command in a database. Cancelling only stops waiting for the reply, and the output says so.</summary>
     public async Task<CommandOutput> RunAsync(LocalRedis redis, Caller caller, int database, CancellationToken cancellationToken)
@@ -117,6 +127,9 @@ internal sealed class TypedCommand
             return await ReplyText.ReadAsync(connection.Replies, HasTextReply, cancellationToken);
         }
     }
+
+    private static bool IsSecretSetting(string name) =>
+        name.EndsWith("pass", StringComparison.OrdinalIgnoreCase) || name.EndsWith("auth", StringComparison.OrdinalIgnoreCase);
 
     private static string NeedsConnection(string what) => $"{what} needs a connection of its own: use redis-cli.";
 }

@@ -29,7 +29,7 @@ public sealed class AccessibilityTests : LocalClusterTests
         ("keys?view=conflicts", "with several values"),
         ("keys?view=changes", "Watching these keys"),
         ("keys?key=events", "mailers"),
-        ("queues", "mailers"),
+        ("queues", "Load groups"),
         ("insight", "Largest keys and prefixes"),
         ("healing", "owners compare their data"),
         ("events", "is up (incarnation"),

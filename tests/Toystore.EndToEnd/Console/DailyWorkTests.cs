@@ -143,8 +143,10 @@ public sealed class DailyWorkTests : RealProcessTests
         }
 
         _redis.Ask("XREADGROUP", "GROUP", Markup, "worker", "COUNT", "2", "STREAMS", "orders", ">");
+        _redis.Ask("ZADD", "queue:{emails}:leased", "1", "job-of-a-dead-worker");
         await _visit.GoToAsync("queues");
-        await SeesRowAsync("Work queues", "emails", "3", "2", "1", "0");
+        await SeesRowAsync("Work queues", "emails", "3", "2", "1", "1", "0");
+        await _visit.PressAsync("Load groups");
         await SeesRowAsync("Consumer groups", "orders", Markup, "3", "2", "1", "2-0");
         await LookAsync("queues");
         _redis.Ask("XACK", "orders", Markup, "1", "2");

@@ -1,5 +1,6 @@
 using System.Text;
 using Toystore.Core;
+using Toystore.Core.Access;
 using Toystore.Server;
 using Toystore.Server.Console;
 
@@ -40,6 +41,27 @@ public sealed class ElementEditTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_edit_that_hits_an_equal_item_of_a_moving_list_is_not_reported_as_saved()
+    {
+        await RunAsync("RPUSH x x x");
+        var shown = Assert.IsType<ElementReadOutcome.Page>(await _node.Store.GetElementsAsync(_key, null, Cancel));
+        var store = new InterruptedStore(_node.Store, () => RunAsync("LMOVE k LEFT RIGHT"));
+        var outcome = await ElementEdit.SaveAsync(store, _key, shown.Type, shown.Elements[1], CollectionElement.Item("9"), Cancel);
+        Assert.IsType<CommandOutcome.Unknown>(outcome);
+    }
+
+    [Fact]
+    public void Editing_is_offered_only_to_a_user_who_can_save()
+    {
+        Assert.True(IsAllowed("+@read +@write +@transaction ~*"));
+        Assert.False(IsAllowed("+@read +@write ~*"));
+        Assert.False(IsAllowed("+@all -hget ~*"));
+
+        bool IsAllowed(string rules) =>
+            ElementEdit.IsAllowed(Permit.Of(new User("u", 0).With(rules.Split(' ')), static _ => null), _key, CollectionType.Hash);
+    }
+
+    [Fact]
     public void Any_bytes_survive_the_editor_even_if_they_begin_like_a_key_of_another_database()
     {
         byte[] value = [.. _key.Span, .. Enumerable.Range(0, 70_000).Select(static each => (byte)each), .. Encoding.UTF8.GetBytes("é\ufffd\\x41")];
@@ -51,5 +73,14 @@ public sealed class ElementEditTests : IAsyncLifetime
     {
         var words = command.Split(' ');
         return (await _node.Store.ExecuteAsync(KeyCommand.Of(words[0], _key, words[1..]), Cancel)).ToString();
+    }
+
+    private sealed class InterruptedStore(IToystore store, Func<Task> beforeCommit) : DelegatingToystore(store)
+    {
+        public override async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+        {
+            await beforeCommit();
+            return await base.RunAsync(request, cancellationToken);
+        }
     }
 }

@@ -26,6 +26,9 @@ public sealed class TypedCommandTests
         Assert.Equal(asks, new TypedCommand(line).WarningIn(0) is not null);
 
     [Theory]
+    [InlineData("TOY.CONSISTENCY 1 1 ACL SETUSER ada >hunter2")]
+    [InlineData("CONFIG SET requirepass hunter2")]
+    [InlineData("MIGRATE host 1 key 0 1 AUTH hunter2")]
     [InlineData("auth hunter2")]
     [InlineData("AUTH \"hunter2")]
     [InlineData("HELLO 3 AUTH ada hunter2")]
