@@ -43,7 +43,7 @@ internal sealed record SlowCommand(
 }
 
 /// <summary>The sender of a request. Fields that do not apply are empty.</summary>
-/// <param name="Protocol"><c>redis</c>, <c>http</c> or <c>embedded</c>.</param>
+/// <param name="Protocol"><c>redis</c>, <c>http</c>, <c>console</c> or <c>embedded</c>.</param>
 /// <param name="Address">The IP address and port.</param>
 /// <param name="Name">The name from <c>CLIENT SETNAME</c>.</param>
 /// <param name="User">The user.</param>

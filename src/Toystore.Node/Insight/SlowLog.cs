@@ -50,7 +50,7 @@ internal sealed class SlowLog(RecentWaits waits, TimeProvider time)
         var isBlocking = request is { IsBlocking: true };
         var spent = key.Length > 0 || request is { Script.IsEmpty: false } ? waits.Take(key, began, isBlocking) : default;
 
-        // A blocking command counts only for its attempt to pop. In a pipeline, a script may have run before the previous reply came.
+        // A blocking command counts only for its attempt to pop. In a pipeline, a command may have run before the previous reply came.
         took = TimeSpan.FromSeconds(isBlocking ? spent.Sum() : Math.Max(took.TotalSeconds, spent.Run));
         if (IsSlow(took))
         {

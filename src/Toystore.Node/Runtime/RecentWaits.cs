@@ -17,6 +17,10 @@ internal sealed class RecentWaits(TimeProvider time)
     private readonly Lock _lock = new(); // guards both arrays
     private readonly Wait[] _waits = new Wait[Buckets * BucketSize];
     private readonly int[] _next = new int[Buckets]; // the position to overwrite in each bucket
+    private long _longRunAt = long.MinValue;
+
+    /// <summary>True if a command that ran for long has ended since a timestamp. Takes no lock.</summary>
+    public bool HasLongRunSince(long timestamp) => Volatile.Read(ref _longRunAt) >= timestamp;
 
     /// <summary>True if a wait that ends now is long enough to note.</summary>
     public bool IsLong(long began, out double seconds)
@@ -53,6 +57,10 @@ internal sealed class RecentWaits(TimeProvider time)
         {
             _waits[(bucket * BucketSize) + _next[bucket]] = new Wait(hash, isBlocking, began, spent);
             _next[bucket] = (_next[bucket] + 1) % BucketSize;
+            if (spent.Run >= Threshold.TotalSeconds)
+            {
+                Volatile.Write(ref _longRunAt, time.GetTimestamp());
+            }
         }
     }
 

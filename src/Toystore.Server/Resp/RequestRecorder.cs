@@ -28,8 +28,8 @@ internal sealed class RequestRecorder(ClientActivity activity, RespSession sessi
             Sample(command, request, selection);
         }
 
-        var mayHaveRunLong = command is { IsScript: true } && SlowLog.IsSlow(time.GetElapsedTime(began, now));
-        if (SlowLog.IsSlow(took) || mayHaveRunLong)
+        // The replies of a batch come together, so a command may have run for long before its reply was next.
+        if (SlowLog.IsSlow(took) || activity.Waits.HasLongRunSince(began))
         {
             LogSlow(command, request, began, took);
         }
@@ -46,7 +46,7 @@ internal sealed class RequestRecorder(ClientActivity activity, RespSession sessi
     {
         if (!request.MayHaveSecret)
         {
-            var client = new RequestClient("redis", session.Address, session.Name, session.Caller.Name);
+            var client = new RequestClient(session.Caller.Origin.Door, session.Address, session.Name, session.Caller.Name);
             activity.Slow.Add(command is null ? null : Summarize(command, request), request, client, began, took);
         }
     }

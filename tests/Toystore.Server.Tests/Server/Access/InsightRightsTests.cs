@@ -73,6 +73,18 @@ public sealed class InsightRightsTests
     }
 
     [Fact]
+    public async Task A_slow_command_in_the_middle_of_a_pipeline_is_logged()
+    {
+        await using var server = await GuardedServer.StartAsync();
+        await using var client = await server.ConnectAsync();
+        await client.AskAsync("SETRANGE {a}text 4000 x");
+        await client.SendAsync("INCR {a}n\r\nLCS {a}text {a}text LEN\r\n");
+        Assert.Equal(":1 :4001", $"{await client.ReplyAsync()} {await client.ReplyAsync()}");
+        var report = await GetAsync<SlowReport>(server, "token", "slow");
+        Assert.Contains(report.Commands, static slow => slow is { Command: "lcs", Spent.Run: > 0 });
+    }
+
+    [Fact]
     public async Task Invalid_parameters_are_refused()
     {
         await using var server = await GuardedServer.StartAsync();
