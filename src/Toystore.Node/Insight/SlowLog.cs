@@ -6,12 +6,13 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Insight;
 
 /// <summary>
-/// The log of requests that took 10 ms or more. It keeps the newest 128, as Redis does, and the slowest 128 of the last hour, which a
-/// burst of slightly slow requests would otherwise push out. Safe to use from any thread.
+/// The log of requests that took 10 ms or more. It keeps the newest 128, as Redis does, and for an hour the slowest 32 of each minute,
+/// which a burst of slightly slow requests would otherwise push out. Safe to use from any thread.
 /// </summary>
 internal sealed class SlowLog(RecentWaits waits, TimeProvider time)
 {
     private const int EntriesMax = 128;
+    private const int SlowestPerMinute = 32;
     private const int WordsMax = 32;
     private const int WordBytesMax = 128;
     private static readonly TimeSpan Threshold = TimeSpan.FromMilliseconds(10);
@@ -19,8 +20,7 @@ internal sealed class SlowLog(RecentWaits waits, TimeProvider time)
 
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Queue<Entry> _newest = []; // oldest first
-    private readonly List<Entry> _slowest = []; // oldest first
-    private TimeSpan _slowestMin; // the shortest duration in _slowest
+    private readonly List<(long Minute, PriorityQueue<Entry, TimeSpan> Entries)> _slowest = []; // oldest first
     private long _last = -1;
 
     /// <summary>The number of requests that <see cref="Newest"/> can return.</summary>
@@ -84,6 +84,7 @@ internal sealed class SlowLog(RecentWaits waits, TimeProvider time)
             return
             [
                 .. _slowest
+                    .SelectMany(static minute => minute.Entries.UnorderedItems.Select(static each => each.Element))
                     .UnionBy(_newest, static entry => entry.Number)
                     .Where(entry => entry.Command is not null && entry.At >= since)
                     .OrderByDescending(static entry => entry.Took),
@@ -121,19 +122,19 @@ internal sealed class SlowLog(RecentWaits waits, TimeProvider time)
 
     private void KeepIfAmongSlowest(Entry entry)
     {
-        if (_slowest.Count == EntriesMax)
+        var minute = entry.At.UtcTicks / TimeSpan.TicksPerMinute;
+        if (_slowest.Count == 0 || _slowest[^1].Minute < minute)
         {
-            var hasExpired = entry.At - _slowest[0].At > AgeMax;
-            if (!hasExpired && entry.Took <= _slowestMin)
-            {
-                return;
-            }
-
-            _slowest.RemoveAt(hasExpired ? 0 : _slowest.FindIndex(kept => kept.Took == _slowestMin));
+            _slowest.RemoveAll(each => minute - each.Minute > AgeMax.TotalMinutes);
+            _slowest.Add((minute, new()));
         }
 
-        _slowest.Add(entry);
-        _slowestMin = _slowest.Min(static kept => kept.Took);
+        var kept = _slowest[^1].Entries;
+        kept.Enqueue(entry with { Words = [] }, entry.Took);
+        if (kept.Count > SlowestPerMinute)
+        {
+            kept.Dequeue();
+        }
     }
 
     private static byte[][] Shorten(Words request)

@@ -87,7 +87,7 @@ public sealed class SlowLogTests
             log.Add(new RequestSummary("get", ["k"]), Words.Of("get", "k"), client, began: 0, TimeSpan.FromMilliseconds(milliseconds));
         }
 
-        Assert.Equal((128, 256), (log.Count, log.Slowest(Hour).Count));
+        Assert.Equal((128, 128 + 32), (log.Count, log.Slowest(Hour).Count));
         Assert.Equal(0, log.Slowest(Hour)[0].Number);
         time.Advance(Hour * 1.01);
         Assert.Empty(log.Slowest(Hour));
