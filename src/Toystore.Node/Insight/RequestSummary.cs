@@ -30,7 +30,7 @@ internal readonly record struct RequestSummary(string Command, IReadOnlyList<Key
             }
         }
 
-        return new RequestSummary(name, keys)
+        return new RequestSummary(name, keys.Count > 1 ? [.. keys.Distinct()] : keys)
         {
             Script = command is { IsScript: true } ? request[1] : default,
             IsBlocking = command?.Waits(request) ?? name is "wait" or "waitaof",
