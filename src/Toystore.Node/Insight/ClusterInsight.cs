@@ -61,7 +61,7 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
             }
             else
             {
-                scan.Skip(owner, Missing(owner, reply));
+                scan.NoteFailure(owner, Missing(owner, reply));
             }
         }
 

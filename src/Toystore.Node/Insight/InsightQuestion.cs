@@ -42,8 +42,8 @@ internal sealed record CollectionCursor(string Type, ulong[] Generations, byte[]
 /// <summary>One page of a size scan.</summary>
 /// <param name="Found">The keys that it has counted, and the number of slots that it has finished.</param>
 /// <param name="Next">The position in the next slot; null for its start.</param>
-/// <param name="DeclinesNext">True if another owner has to scan that slot.</param>
-internal sealed record SizePage(BigReport Found, SizeCursor? Next, bool DeclinesNext);
+/// <param name="Refusal">The reason why another owner has to scan that slot; null if this one can.</param>
+internal sealed record SizePage(BigReport Found, SizeCursor? Next, string? Refusal);
 
 /// <summary>The JSON format of these messages.</summary>
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true)]

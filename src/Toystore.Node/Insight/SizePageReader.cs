@@ -33,7 +33,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
     {
         var slots = query.Slots.Select(static index => new Slot((ushort)index)).TakeWhile(HasWhole).ToList();
         var finished = 0;
-        var declines = slots.Count == 0;
+        var refusal = slots.Count == 0 ? "Their data is still being moved or repaired." : null;
         try
         {
             while (finished < slots.Count && _recordsLeft > 0)
@@ -45,15 +45,15 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
                 }
             }
         }
-        catch (StoreException)
+        catch (StoreException problem)
         {
-            declines = true;
+            refusal = problem.Message;
         }
 
         // A slot that has moved away meanwhile may have been half dropped. The sender asks again.
         return slots.TrueForAll(HasWhole)
-            ? new SizePage(_totals.ToReport(finished, SizeTotals.PrefixesMax), _cursor, declines)
-            : new SizePage(new SizeTotals().ToReport(slotsScanned: 0, rows: 0), query.From, DeclinesNext: false);
+            ? new SizePage(_totals.ToReport(finished, SizeTotals.PrefixesMax), _cursor, refusal)
+            : new SizePage(new SizeTotals().ToReport(slotsScanned: 0, rows: 0), query.From, Refusal: null);
     }
 
     private static long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>

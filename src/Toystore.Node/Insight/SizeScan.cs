@@ -10,9 +10,11 @@ namespace Toystore.Node.Insight;
 internal sealed class SizeScan(byte[] prefix)
 {
     private const int ChunkSlots = 1024;
+    private const int FailuresMax = 2;
 
     private readonly SizeTotals _totals = new();
     private readonly Dictionary<NodeId, MissingMember> _missing = [];
+    private readonly Dictionary<NodeId, int> _failures = []; // in a row
     private readonly List<int> _waiting = []; // the unfinished slots of the current chunk
     private readonly HashSet<(int Slot, NodeId Owner)> _declined = []; // in the current chunk
     private SizeCursor? _cursor; // in the first waiting slot
@@ -49,6 +51,7 @@ internal sealed class SizeScan(byte[] prefix)
     public void Add(NodeId owner, SizeQuery query, SizePage page)
     {
         var finished = page.Found.SlotsScanned;
+        _failures.Remove(owner);
         _totals.Add(page.Found);
         _scanned += _waiting.RemoveAll(query.Slots.Take(finished).ToHashSet().Contains);
         _cursor = page.Next;
@@ -57,15 +60,23 @@ internal sealed class SizeScan(byte[] prefix)
             var next = query.Slots[finished];
             _waiting.Remove(next);
             _waiting.Insert(0, next);
-            if (page.DeclinesNext)
+            if (page.Refusal is { } reason)
             {
                 _declined.Add((next, owner));
+                _missing[owner] = new MissingMember(owner.ToString(), $"{owner} could not scan some of its slots. {reason}");
             }
         }
     }
 
-    /// <summary>Leaves a member's slots to their other owners.</summary>
-    public void Skip(NodeId member, MissingMember reason) => _missing[member] = reason;
+    /// <summary>Notes a page that has failed. After two in a row, the member's slots are left to their other owners.</summary>
+    public void NoteFailure(NodeId member, MissingMember reason)
+    {
+        _failures[member] = _failures.GetValueOrDefault(member) + 1;
+        if (_failures[member] == FailuresMax)
+        {
+            _missing[member] = reason;
+        }
+    }
 
     /// <summary>Returns the result so far.</summary>
     public BigReport ToReport(int rows) =>
@@ -80,7 +91,7 @@ internal sealed class SizeScan(byte[] prefix)
     {
         foreach (var owner in ring.Owners(new Slot((ushort)slot)))
         {
-            if (!_missing.ContainsKey(owner) && !_declined.Contains((slot, owner)))
+            if (_failures.GetValueOrDefault(owner) < FailuresMax && !_declined.Contains((slot, owner)))
             {
                 return owner;
             }
