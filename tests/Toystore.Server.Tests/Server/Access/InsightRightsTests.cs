@@ -77,9 +77,9 @@ public sealed class InsightRightsTests
     {
         await using var server = await GuardedServer.StartAsync();
         await using var client = await server.ConnectAsync();
-        await client.AskAsync("SETRANGE {a}text 4000 x");
+        await client.AskAsync("SETRANGE {a}text 8000 x");
         await client.SendAsync("INCR {a}n\r\nLCS {a}text {a}text LEN\r\n");
-        Assert.Equal(":1 :4001", $"{await client.ReplyAsync()} {await client.ReplyAsync()}");
+        Assert.Equal(":1 :8001", $"{await client.ReplyAsync()} {await client.ReplyAsync()}");
         var report = await GetAsync<SlowReport>(server, "token", "slow");
         Assert.Contains(report.Commands, static slow => slow is { Command: "lcs", Spent.Run: > 0 });
     }
