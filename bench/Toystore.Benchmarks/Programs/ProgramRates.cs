@@ -34,7 +34,7 @@ internal static class ProgramRates
             {
                 var chosen = parsed.GetRequiredValue(only);
                 List<BenchCluster> clusters = [];
-                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs), clusters), load => chosen.Contains(load.Name));
+                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs), clusters, chosen), load => chosen.Contains(load.Name));
                 await CompareAsync(output, loads, clusters, parsed.GetValue(builds)!, parsed.GetValue(sizes)!, parsed.GetValue(rounds));
             }
         );
@@ -42,10 +42,15 @@ internal static class ProgramRates
     }
 
     // BullMQ's default prefix comes last, because it draws all slots to the hub, where the other programs would then run too.
-    private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs, List<BenchCluster> clusters)
+    private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs, List<BenchCluster> clusters, string[] chosen)
     {
         var workQueue = WorkQueueLoad.Of(jobs, Callers, port => clusters.Find(cluster => cluster.RedisPortOf(1) == port));
         RedisLoad[] loads = [CacheLoad.Of(CacheCallsPerJob * jobs, CacheKeys), workQueue, HangfireLoad.Of(jobs, Callers)];
+        if (!chosen.Any(static name => name.StartsWith("BullMQ", StringComparison.Ordinal)))
+        {
+            return loads;
+        }
+
         if (await BullMqLoad.TryInstallAsync())
         {
             return [.. loads, BullMqLoad.Of("BullMQ, hash tag", jobs, Callers, "{bull}"), BullMqLoad.Of("BullMQ", jobs, Callers, "")];
