@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using System.Text.Unicode;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -14,7 +15,7 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     /// <summary>The pause before every retry but the first.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    private const int ErrorLengthMax = 2000;
+    private const int ErrorBytesMax = 400; // every job of a full queue may have an error
 
     private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal];
 
@@ -34,9 +35,9 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     public static bool IsTransient(ToystoreException failure) =>
         failure.Reason is ToystoreError.OutcomeUnknown or ToystoreError.Unavailable or ToystoreError.Overloaded;
 
-    /// <summary>Adds a job, unless its id is known.</summary>
-    public Task EnqueueAsync(string id, ReadOnlyMemory<byte> payload, TimeSpan delay, CancellationToken cancellationToken) =>
-        WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken);
+    /// <summary>Adds a job. Returns false if its id is known.</summary>
+    public async Task<bool> EnqueueAsync(string id, ReadOnlyMemory<byte> payload, TimeSpan delay, CancellationToken cancellationToken) =>
+        IsTrue(await WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken));
 
     /// <summary>Adds a job as part of a transaction.</summary>
     public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, string id, ReadOnlyMemory<byte> payload, TimeSpan delay)
@@ -54,7 +55,7 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
         arguments.Add(request.Settlements.Count);
         foreach (var (job, action, error) in request.Settlements)
         {
-            arguments.AddRange(job.Id, job.Token, action.ToString(), error[..Math.Min(error.Length, ErrorLengthMax)]);
+            arguments.AddRange(job.Id, job.Token, action.ToString(), Truncate(error));
         }
 
         arguments.Add(request.Renewals.Count);
@@ -166,8 +167,15 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
         store.RequireReplyAsync($"{operation} in the queue {Name}", new CommandRequest([command]), cancellationToken);
 
-    private static object[] EnqueueArguments(string id, ReadOnlyMemory<byte> payload, TimeSpan delay) =>
-        [id, payload, Milliseconds(delay), Activity.Current?.Id ?? "", Activity.Current?.TraceStateString ?? ""];
+    private object[] EnqueueArguments(string id, ReadOnlyMemory<byte> payload, TimeSpan delay) =>
+        [id, payload, Milliseconds(delay), Activity.Current?.Id ?? "", Activity.Current?.TraceStateString ?? "", options.Capacity];
+
+    private static byte[] Truncate(string error)
+    {
+        Span<byte> bytes = stackalloc byte[ErrorBytesMax];
+        Utf8.FromUtf16(error, bytes, out _, out var length);
+        return bytes[..length].ToArray();
+    }
 
     private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
         new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}");

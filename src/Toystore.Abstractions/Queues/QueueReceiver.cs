@@ -138,6 +138,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
             _isRunning = false;
             if (sendAt == Never)
             {
+                _failingSince = null;
                 _idle?.SetResult();
                 _idle = null;
             }

@@ -5,16 +5,19 @@ namespace Toystore.Queues;
 /// sets <c>waiting</c>, <c>leased</c> and <c>dead</c> (<see cref="QueueKeys"/>).
 /// </summary>
 /// <remarks>
-/// Streams were rejected: they have no delays, <c>XACK</c> does not check who holds an entry, and the in-memory store lacks them.
+/// Streams were rejected: they have no delays, and <c>XACK</c> does not check who holds an entry.
 /// </remarks>
 internal static class QueueScripts
 {
-    /// <summary>Adds a job unless its id is known. Arguments: id, payload, delay, trace parent, trace state. Returns 1 if added.</summary>
+    /// <summary>Adds a job, or returns 0 if its id is known. Arguments: id, payload, delay, trace parent and state, capacity.</summary>
     public const string Enqueue = $$"""
         {{Header}}
         {{Scheduling}}
         local id = ARGV[1]
         if call('HEXISTS', jobs, id) == 1 or tonumber(call('ZSCORE', completed, id) or 0) > now then return 0 end
+        if call('HLEN', jobs) >= tonumber(ARGV[6]) then
+          return redis.error_reply('ERR The queue is full (' .. ARGV[6] .. ' jobs). Add workers, delete dead letters, or raise Capacity.')
+        end
         call('HSET', jobs, id, ARGV[2])
         if ARGV[4] ~= '' then call('HSET', states, id, cjson.encode({attempts = 0, traceparent = ARGV[4], tracestate = ARGV[5]})) end
         schedule(id, now + ARGV[3])

@@ -36,7 +36,8 @@ public sealed class WorkQueue<T>
         using var span = QueueTraces.StartSend(Name, id);
         try
         {
-            await _commands.EnqueueAsync(id, payload, delay, cancellationToken);
+            var isNew = await _commands.EnqueueAsync(id, payload, delay, cancellationToken);
+            span?.SetTag("toystore.queue.deduplicated", !isNew);
             return id;
         }
         catch (ToystoreException failure)

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Toystore.Queues;
 
-/// <summary>The rules that receivers apply to a queue. They are not stored, so give all receivers the same. Producers need none.</summary>
+/// <summary>The rules of a queue, which are not stored. Producers apply <see cref="Capacity"/>, and receivers apply the rest.</summary>
 public class WorkQueueOptions
 {
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
@@ -27,11 +27,18 @@ public class WorkQueueOptions
     /// </summary>
     public TimeSpan DeduplicationWindow { get; set; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>
+    /// The number of jobs, dead letters included, at which enqueueing is refused: 100,000 by default. Workers need free memory to drain a
+    /// queue, so allow at most 100,000 for each GiB of a node's memory.
+    /// </summary>
+    public int Capacity { get; set; } = 100_000;
+
     /// <summary>Returns a copy that later changes do not affect.</summary>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     internal virtual WorkQueueOptions ValidatedCopy()
     {
         RequireRange(Lease, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
+        RequireRange(Capacity, 1, int.MaxValue);
         RequireRange(MaxAttempts, 1, int.MaxValue);
         RequireRange(RetryDelay, TimeSpan.Zero, Year);
         RequireRange(MaxRetryDelay, TimeSpan.Zero, Year);

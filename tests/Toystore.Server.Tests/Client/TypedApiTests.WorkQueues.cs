@@ -64,6 +64,22 @@ public abstract partial class TypedApiTests
     }
 
     [Fact]
+    public async Task A_full_queue_refuses_new_jobs_until_it_is_drained()
+    {
+        var queue = Store.GetWorkQueue<string>("q", new() { Capacity = 1 });
+        await queue.EnqueueAsync("a", new() { Id = "a" }, Cancel);
+        await queue.EnqueueAsync("a", new() { Id = "a" }, Cancel);
+        var order = Store.CreateTransaction().IfAbsent("order").Set("order", "b").Enqueue(queue, "b");
+        var refusal = await Assert.ThrowsAsync<ToystoreException>(async () => await order.CommitAsync(Cancel));
+        Assert.Contains("The queue is full", refusal.Message, StringComparison.Ordinal);
+
+        Assert.Single(await queue.DrainAsync());
+        Assert.True((await order.CommitAsync(Cancel)).IsCommitted);
+        await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync(new string('€', 1000), Cancel);
+        Assert.Equal(new string('€', 133), (await queue.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Error);
+    }
+
+    [Fact]
     public async Task A_hosted_worker_gets_a_delayed_job_and_retries_it()
     {
         await using var worker = await TestWorker.StartAsync(Store, static options => options.RetryDelay = TimeSpan.FromMilliseconds(10));

@@ -80,6 +80,22 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
+    public async Task A_job_that_is_garbage_collected_is_not_renewed()
+    {
+        await EnqueueAsync("a");
+        await ReceiveAndForgetAsync();
+        await RedisServer.UntilAsync("the receiver drops the lease", async () =>
+        {
+            GC.Collect();
+            var idle = _queue.Receiver.WhenIdleAsync();
+            await _queue.DrainAsync();
+            return idle.IsCompleted;
+        });
+
+        async Task ReceiveAndForgetAsync() => await TakeAsync(_queue);
+    }
+
+    [Fact]
     public async Task A_late_worker_can_neither_renew_nor_settle()
     {
         await EnqueueAsync("a");
