@@ -21,7 +21,7 @@ public sealed class ToystoreTestNode : IAsyncDisposable
 
     private ToystoreTestNode(Action<ToystoreOptions>? configure)
     {
-        var (http, redis, peer) = (FreeEndpoint(), FreeEndpoint(), FreeEndpoint());
+        var (http, redis, peer) = FreeEndpoints();
         var cluster = new Guid(RandomNumberGenerator.GetBytes(16));
         (ConnectionString, RedisConnectionString) = ($"{http}", $"{redis}");
         _app = ToystoreServer.Build(
@@ -100,9 +100,17 @@ public sealed class ToystoreTestNode : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    private static Endpoint FreeEndpoint()
+    // All three stay bound until the last is chosen, or the system might offer one port twice.
+    private static (Endpoint Http, Endpoint Redis, Endpoint Peer) FreeEndpoints()
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using var http = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using var redis = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using var peer = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        return (BindToFreePort(http), BindToFreePort(redis), BindToFreePort(peer));
+    }
+
+    private static Endpoint BindToFreePort(Socket socket)
+    {
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         return new Endpoint(Host, (ushort)((IPEndPoint)socket.LocalEndPoint!).Port);
     }
