@@ -4,11 +4,12 @@ using Toystore.Core.Bytes;
 namespace Toystore.Storage.Rocks;
 
 /// <summary>
-/// Records that only the log gets, in the format of a native batch (db/write_batch.cc). Made here, they cost no call into RocksDB each. Not
+/// Changes for the log, in the format of a native batch (db/write_batch.cc). Made here, they cost no call into RocksDB each. Not
 /// thread-safe.
 /// </summary>
 internal sealed class LogBatch
 {
+    private const byte DeleteTag = 0;
     private const byte PutTag = 1;
     private const int LengthsBytesMax = 10;
     private const int KeepBytes = 1 << 20;
@@ -30,16 +31,16 @@ internal sealed class LogBatch
     /// <summary>Adds a record.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
     {
-        var needed = _length + 1 + LengthsBytesMax + key.Length + record.Length;
-        if (needed > _bytes.Length)
-        {
-            Array.Resize(ref _bytes, 2 * needed);
-        }
-
-        _bytes[_length++] = PutTag;
+        BeginChange(PutTag, key.Length + record.Length);
         Append(key);
         Append(record);
-        _count++;
+    }
+
+    /// <summary>Adds the deletion of a record.</summary>
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        BeginChange(DeleteTag, key.Length);
+        Append(key);
     }
 
     /// <summary>Removes all records.</summary>
@@ -47,6 +48,18 @@ internal sealed class LogBatch
     {
         (_length, _count) = (LogFormat.NumbersBytes, 0);
         _bytes = _bytes.Length <= KeepBytes ? _bytes : new byte[_length];
+    }
+
+    private void BeginChange(byte tag, int bytes)
+    {
+        var needed = _length + 1 + LengthsBytesMax + bytes;
+        if (needed > _bytes.Length)
+        {
+            Array.Resize(ref _bytes, 2 * needed);
+        }
+
+        _bytes[_length++] = tag;
+        _count++;
     }
 
     private void Append(ReadOnlySpan<byte> bytes)

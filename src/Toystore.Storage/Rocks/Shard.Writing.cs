@@ -5,7 +5,8 @@ using Toystore.Core.Placement;
 namespace Toystore.Storage.Rocks;
 
 // A group of writes, on its way to the log, the database and the table. A group of small records is deferred: the database gets the
-// records, and the names of new keys, when they are saved (Shard.Saving.cs). Any other group reaches the database at once.
+// records, and the names of new keys, when they are saved (Shard.Saving.cs). Votes in such a group, and all other groups,
+// reach the database at once.
 internal sealed unsafe partial class Shard
 {
     private const int BatchKeepBytes = 1 << 20;
@@ -69,7 +70,7 @@ internal sealed unsafe partial class Shard
 
             foreach (ref readonly var change in batch.Changes)
             {
-                if (!RecordTable.Suits(change) && share.Has(change.Key.Slot))
+                if (!RecordTable.Suits(change) && change.Key.Area != StoreArea.Votes && share.Has(change.Key.Slot))
                 {
                     return false;
                 }
@@ -98,6 +99,12 @@ internal sealed unsafe partial class Shard
                 }
 
                 var key = StoreKeyBytes.Write(change.Key, buffer);
+                if (change.Key.Area == StoreArea.Votes)
+                {
+                    AddVote(key, change);
+                    continue;
+                }
+
                 _deferred.Put(key, change.Bytes.Span);
                 var isKnown = Records.TryRead(change.Key, [], out var length, out _);
                 if (length == 0)
@@ -111,12 +118,26 @@ internal sealed unsafe partial class Shard
                 key[0] = StoreKeyBytes.Bodies;
                 if (!isKnown && _hasBodies && MayBeThere(key))
                 {
+                    Empty(ref _batch);
                     return false;
                 }
             }
         }
 
         return true;
+    }
+
+    private void AddVote(ReadOnlySpan<byte> key, in StoreChange change)
+    {
+        Put(_batch, key, change.Bytes.Span, change.Delete);
+        if (change.Delete)
+        {
+            _deferred.Delete(key);
+        }
+        else
+        {
+            _deferred.Put(key, change.Bytes.Span);
+        }
     }
 
     [SkipLocalsInit]
@@ -160,19 +181,22 @@ internal sealed unsafe partial class Shard
     // Makes a group that is in the log readable, or takes it out of the log again.
     private NativeError Apply(List<WriteRequest> group, ShardShare share, bool isDeferred)
     {
-        if (isDeferred)
+        if (isDeferred && BytesOf(_batch).Length == LogFormat.NumbersBytes)
         {
-            _names.Add(_newKeys);
-            ApplyToTable(group, share, areSaved: false);
+            Defer(group, share);
             return default;
         }
 
         NativeError error;
         lock (_saving)
         {
-            Records.Pause(true);
+            Records.Pause(!isDeferred);
             error = WriteToDatabase(_batch);
-            if (error.Kind == NativeErrorKind.None)
+            if (error.Kind == NativeErrorKind.None && isDeferred)
+            {
+                Defer(group, share);
+            }
+            else if (error.Kind == NativeErrorKind.None)
             {
                 ApplyToTable(group, share, areSaved: true);
                 _showsNames = _hasNames;
@@ -182,6 +206,12 @@ internal sealed unsafe partial class Shard
         }
 
         return error.Kind == NativeErrorKind.None ? error : error with { WroteNothing = _log!.TryTakeBack() };
+    }
+
+    private void Defer(List<WriteRequest> group, ShardShare share)
+    {
+        _names.Add(_newKeys);
+        ApplyToTable(group, share, areSaved: false);
     }
 
     private void ApplyToTable(List<WriteRequest> group, ShardShare share, bool areSaved)

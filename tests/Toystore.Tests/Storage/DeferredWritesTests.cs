@@ -78,6 +78,34 @@ public sealed class DeferredWritesTests : IDisposable
     }
 
     [Fact]
+    public async Task Records_beside_votes_are_deferred_and_both_survive_a_crash()
+    {
+        const int Rounds = 1000;
+        await using var store = RocksDbStore.Open(
+            new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 },
+            TimeProvider.System
+        );
+        for (var number = 1; number <= Rounds; number++)
+        {
+            var record = new byte[10_000];
+            BitConverter.TryWriteBytes(record, number);
+            var batch = new StoreBatch().Put(Vote(number), new byte[8]).Put(StoreKey.Data("k"), record).Delete(Vote(number - 1));
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+        }
+
+        Assert.InRange(store.State.BytesUsed, 1000, 3 << 20);
+        await using var crashed = Open(StoreFiles.Copy(_temporary["store"], _temporary["crashed"]));
+        foreach (var each in new[] { store, crashed })
+        {
+            await AssertHoldsAsync(each, new() { ["k"] = Rounds });
+            var votes = await each.ScanAsync(StoreArea.Votes, default, null, new Slot(Slot.Count - 1), Rounds, int.MaxValue, Cancel);
+            Assert.Equal(Vote(Rounds), Assert.Single(votes.Records).Key);
+        }
+
+        static StoreKey Vote(int number) => new(StoreArea.Votes, Slot.Of("k"), $"vote {number}");
+    }
+
+    [Fact]
     public async Task A_full_file_of_the_log_is_deleted_and_what_it_had_is_kept()
     {
         string first;
