@@ -36,7 +36,7 @@ public static class ToystoreCachingExtensions
         services.TryAddSingleton(static provider => new ToystoreDistributedCache(
             provider.GetRequiredService<IToystore>(),
             provider.GetRequiredService<IOptions<ToystoreCacheOptions>>(),
-            provider.GetRequiredService<TimeProvider>()
+            ClockOf(provider)
         )
         {
             Logger = provider.GetService<ILogger<ToystoreDistributedCache>>(),
@@ -71,10 +71,7 @@ public static class ToystoreCachingExtensions
         services.Replace(ServiceDescriptor.Singleton<HybridCache>(static provider => provider.GetRequiredService<ToystoreHybridCache>()));
         services.AddSingleton(provider =>
         {
-            var (options, time) = (
-                provider.GetRequiredService<IOptions<ToystoreCacheOptions>>().Value,
-                provider.GetRequiredService<TimeProvider>()
-            );
+            var (options, time) = (provider.GetRequiredService<IOptions<ToystoreCacheOptions>>().Value, ClockOf(provider));
             var inner = (HybridCache)(
                 plain.ImplementationFactory?.Invoke(provider) ?? ActivatorUtilities.CreateInstance(provider, plain.ImplementationType!)
             );
@@ -125,4 +122,11 @@ public static class ToystoreCachingExtensions
                 "Timeout must be 1 ms to 60 s, or null for the cluster's default."
             )
             .ValidateOnStart();
+
+    // An embedded node corrects a wrong system clock, and expires entries by the corrected time.
+    private static TimeProvider ClockOf(IServiceProvider provider)
+    {
+        var registered = provider.GetRequiredService<TimeProvider>();
+        return registered == TimeProvider.System ? IHasClock.Of(provider.GetRequiredService<IToystore>()) : registered;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Toystore.Caching;
 using Toystore.Tests.Node.Worlds;
@@ -27,6 +28,25 @@ public sealed class ToystoreDistributedCacheTests
             Assert.False(await other.TryGetAsync("k", buffer, Cancel));
             await one.RemoveAsync("k", Cancel);
         });
+
+    [Theory]
+    [InlineData(false, 20)]
+    [InlineData(true, 80)]
+    public async Task Expiry_counts_from_the_store_clock_unless_the_application_has_its_own(bool hasOwnClock, int minutes)
+    {
+        var clock = new FakeTimeProvider(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        await using var services = new ServiceCollection()
+            .AddSingleton<IToystore>(new InMemoryToystore(clock))
+            .AddSingleton(hasOwnClock ? new FakeTimeProvider(clock.GetUtcNow().AddHours(1)) : TimeProvider.System)
+            .AddToystoreDistributedCache()
+            .BuildServiceProvider();
+        var cache = services.GetRequiredService<ToystoreDistributedCache>();
+        await cache.SetAsync("k", Bytes("value"), new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(20) }, Cancel);
+        clock.Advance(TimeSpan.FromMinutes(minutes - 1));
+        Assert.Equal("value", await TextAsync(cache, "k"));
+        clock.Advance(TimeSpan.FromMinutes(2));
+        Assert.Null(await cache.GetAsync("k", Cancel));
+    }
 
     [Fact]
     public void An_empty_value_is_not_a_miss() =>
