@@ -53,7 +53,7 @@ public sealed record NodeVitals
 
 /// <summary>The age of the last complete backup, as a node with a schedule sees it.</summary>
 /// <param name="Seconds">The time since that backup began, or since the node started if there is none.</param>
-/// <param name="IntervalSeconds">The time between scheduled backups.</param>
+/// <param name="IntervalSeconds">The time between scheduled backups, or the duration of that backup if it is longer.</param>
 public sealed record BackupAge(double Seconds, double IntervalSeconds);
 
 /// <summary>The validity of a TLS certificate.</summary>

@@ -46,7 +46,9 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         );
 
     /// <summary>The age of the last complete backup; null if backups are made only on demand.</summary>
-    public BackupAge? Age => options.Every is { } every ? new BackupAge(AgeSeconds, every.TotalSeconds) : null;
+    public BackupAge? Age => options.Every is { } every ? new BackupAge(AgeSeconds, Math.Max(every.TotalSeconds, DurationSeconds)) : null;
+
+    private double DurationSeconds => (_lastGood?.Ended - _lastGood?.Begun)?.TotalSeconds ?? 0;
 
     private double AgeSeconds => (cluster.Time.GetUtcNow() - (_lastGood?.Begun ?? _started)).TotalSeconds;
 
@@ -76,7 +78,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         );
         meter.CreateObservableGauge(
             "toystore.backup.duration",
-            () => (_lastGood?.Ended - _lastGood?.Begun)?.TotalSeconds ?? 0,
+            () => DurationSeconds,
             "s",
             "Time that the last complete backup took."
         );

@@ -104,6 +104,30 @@ public sealed class ProblemTests
         });
 
     [Fact]
+    public void A_backup_that_takes_longer_than_the_interval_gives_the_next_one_as_long()
+    {
+        BackupSchedule? schedule = null;
+        TestCluster.Run(Three with { Members = 1, Seams = seams => seams with { BackupAge = () => schedule?.Age } }, async cluster =>
+        {
+            var place = new MemoryPlace(cluster.Time);
+            var archive = new Archive(place, $"{cluster.ClusterId}", BackupKey.None);
+            var source = new PatientCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time);
+            var slow = await BackupRun.BeginAsync(source, archive, "", isFull: false, CancellationToken.None);
+            await cluster.PassAsync(10 * Minute);
+            await slow.FinishAsync(CancellationToken.None);
+
+            place.ChangesLeft = 0;
+            var options = new BackupOptions { Every = TimeSpan.FromMinutes(5) };
+            await using var running = schedule = new BackupSchedule(options, archive, source, static () => 0, new FakeLogger());
+            running.Start();
+            await cluster.PassAsync(10 * Minute);
+            await AssertNoneAsync(cluster);
+            await cluster.PassAsync(8 * Minute);
+            await AssertOneAsync(cluster, ClusterProblem.OverdueBackup, "no complete backup", "toystore backup");
+        });
+    }
+
+    [Fact]
     public void A_backup_is_overdue_while_its_destination_is_full()
     {
         BackupSchedule? schedule = null;
