@@ -34,6 +34,9 @@ internal static class AllOrNothing
 
     public static IEnumerable<StoreCommand> All => [Expect, Commit, TypedSet];
 
+    /// <summary>True if requests are those of an all-or-nothing transaction.</summary>
+    public static bool IsMarked(IReadOnlyList<Words> requests) => requests is [.., var last] && ReferenceEquals(last.Command, Commit);
+
     /// <summary>Returns the requests of the transaction that runs commands. <paramref name="words"/> has the words of each.</summary>
     public static List<WordList> RequestsOf(IReadOnlyList<ToystoreCommand> commands, IReadOnlyList<WordList> words)
     {
@@ -66,9 +69,9 @@ internal static class AllOrNothing
         };
 
     /// <summary>Returns the reply with which a transaction is rolled back after the request at an index; null if it goes on.</summary>
-    public static Reply? RollbackAfter(IReadOnlyList<Words> requests, Reply[] replies, int index, ReadOnlySpan<Change> changes)
+    public static Reply? RollbackAfter(IReadOnlyList<Words> requests, Reply[] replies, int index, IReadOnlyList<Change> journal, int first)
     {
-        if (!ReferenceEquals(requests[^1].Command, Commit))
+        if (!IsMarked(requests))
         {
             return null;
         }
@@ -81,7 +84,7 @@ internal static class AllOrNothing
 
         if (index == requests.Count - 1)
         {
-            return FitInOneWrite(changes) ? null : TooLarge;
+            return SizeOf(journal, first) is { Records: <= RecordsMax, Bytes: <= BytesMax } ? null : TooLarge;
         }
 
         if (index == 0 || !ReferenceEquals(request.Command, Expect) || !request.TryInteger(1, out var number))
@@ -93,25 +96,42 @@ internal static class AllOrNothing
         return Ascii.Equals(request.Word(2), kind) && request.Word(3).SequenceEqual(value.Span) ? null : Reply.Of(number);
     }
 
-    private static bool FitInOneWrite(ReadOnlySpan<Change> changes)
+    /// <summary>Returns the number and length of the keys and elements that a journal changes, starting at an index.</summary>
+    public static (long Records, long Bytes) SizeOf(IReadOnlyList<Change> journal, int first)
     {
-        var keys = new HashSet<OpenKey>();
-        var (elements, bytes) = (0, 0L);
-        foreach (var change in changes)
+        var isReplaced = new Dictionary<OpenKey, bool>();
+        var (records, bytes) = (0L, 0L);
+        foreach (var (key, before) in journal.Skip(first).OfType<Change.OfKey>())
         {
-            if (change is Change.OfElement element)
+            isReplaced.TryAdd(key, key.Content.Collection != before.Collection);
+        }
+
+        foreach (var (key, _, before, after) in journal.Skip(first).OfType<Change.OfElement>())
+        {
+            isReplaced.TryAdd(key, false);
+            if (!isReplaced[key])
             {
-                keys.Add(element.Key);
-                elements++;
-                bytes += element.After?.Length ?? 0;
-            }
-            else if (change is Change.OfKey whole)
-            {
-                keys.Add(whole.Key);
+                Count(key, after?.Length ?? before?.NameSpan.Length ?? 0);
             }
         }
 
-        return keys.Count + elements <= RecordsMax && bytes + keys.Sum(static key => key.Content.String?.Bytes.Length ?? 0L) <= BytesMax;
+        foreach (var key in isReplaced.Keys)
+        {
+            Count(key, key.Content.String?.Bytes.Length ?? 0);
+
+            // A new, copied or renamed collection is written in full.
+            if (isReplaced[key] && key.Content.Collection is { } collection)
+            {
+                foreach (var element in collection.All)
+                {
+                    Count(key, element.Length);
+                }
+            }
+        }
+
+        return (records, bytes);
+
+        void Count(OpenKey key, long length) => (records, bytes) = (records + 1, bytes + key.Key.Length + length);
     }
 
     private static StoreCommand ForNodes(StoreCommand command) =>

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Access;
 
@@ -177,7 +176,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
                 return replies[index];
             }
 
-            if (AllOrNothing.RollbackAfter(requests, replies, index, CollectionsMarshal.AsSpan(_journal)[mark..]) is { } rollback)
+            if (AllOrNothing.RollbackAfter(requests, replies, index, _journal, mark) is { } rollback)
             {
                 UndoTo(mark);
                 return rollback;

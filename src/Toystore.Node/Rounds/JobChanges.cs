@@ -32,6 +32,8 @@ internal sealed class JobChanges(
     private const int RecordsMax = 10_000;
     private const int SetBytesMax = 32 << 20;
     private const int ChangedBytesMax = 32 << 20;
+    private const int SpareRecords = 1500; // for the expired fields and leftovers that a plan adds
+    private const int SpareBytesPerRecord = 2200; // for its header and packed elements
     private const long BytesOfRecord = 4000; // for timeouts: a slow node takes as long for a record as for so many bytes
 
     private static readonly WriteOptions Options = new() { OmitsContext = true };
@@ -43,6 +45,11 @@ internal sealed class JobChanges(
         "The write takes several batches, and only a part of it is known to be stored."
     );
 
+    private static readonly WriteOutcome.NotDone TooLarge = new(
+        NotDoneReason.TooLarge,
+        $"A transaction or script may store {SetBytesMax >> 20} MiB, including overhead; nothing was done. Split it."
+    );
+
     private static readonly Reply Undone = Errors.Of(
         ErrorCause.Busy,
         "A write that ran together with this command could not be stored; this command changed nothing."
@@ -50,6 +57,7 @@ internal sealed class JobChanges(
 
     private bool _isAtomic;
     private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
+    private (long Records, long Bytes)? _indivisible; // the size of all changes; null unless an all-or-nothing transaction made some
     private FootprintWrites? _footprints;
     private List<OrderNeededException>? _unsorted;
     private CommitPlan? _plan; // null if nothing has changed
@@ -112,6 +120,12 @@ internal sealed class JobChanges(
             }
 
             reply = JobCodec.TooLarge;
+        }
+
+        if (!TryKeepInOneSet(job, before))
+        {
+            Keys.UndoTo(before);
+            return false;
         }
 
         Keep(request, job, reply, before);
@@ -183,6 +197,27 @@ internal sealed class JobChanges(
         return count;
     }
 
+    // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
+    private bool TryKeepInOneSet(Job job, int before)
+    {
+        if (Keys.Journal.Count == before || (_indivisible is null && !AllOrNothing.IsMarked(job.Commands)))
+        {
+            return true;
+        }
+
+        var earlier = _indivisible.GetValueOrDefault();
+        var added = AllOrNothing.SizeOf(Keys.Journal, _indivisible is null ? 0 : before);
+        var (records, bytes) = (earlier.Records + added.Records, earlier.Bytes + added.Bytes);
+        var planned = records + SpareRecords;
+        if (before > 0 && (planned > RecordsMax || bytes + (planned * SpareBytesPerRecord) > SetBytesMax))
+        {
+            return false;
+        }
+
+        _indivisible = (records, bytes);
+        return true;
+    }
+
     private void Keep(JobRequest request, Job job, Reply reply, int before)
     {
         if (job.Footprint is not null)
@@ -238,6 +273,11 @@ internal sealed class JobChanges(
         var isKnown = _plan.KnownRecords();
         commit.AnnounceAfterwards(_plan.Events, _plan.Messages);
         var isOneSet = CountOfSet(_plan.Writes, 0, out _) == _plan.Writes.Count;
+        if (!isOneSet && _indivisible is not null)
+        {
+            return Ending.Decided(TooLarge);
+        }
+
         if (!isOneSet || !authority.CommitsAtomically)
         {
             _plan.PostponeDrops(Keys, includesRemoved: !isOneSet);
@@ -326,7 +366,10 @@ internal sealed class JobChanges(
         _plan?.Revert(Keys, mayBeStored: failure is WriteOutcome.Unknown);
         foreach (var (request, index, hasChanged) in uncommitted)
         {
-            request.Replies[index] = hasChanged || _plan is null ? Errors.Of(failure) : Undone;
+            request.Replies[index] =
+                !hasChanged && _plan is not null ? Undone
+                : ReferenceEquals(failure, TooLarge) ? Errors.Of(ErrorCause.TooLarge, TooLarge.Detail)
+                : Errors.Of(failure);
         }
     }
 

@@ -52,6 +52,35 @@ public sealed class AllOrNothingTests
             Assert.Contains("level 7 is needed", refusal.Problem, StringComparison.Ordinal);
         });
 
+    [Fact]
+    public void A_transaction_and_a_concurrent_write_that_exceed_one_write_set_both_succeed() =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var members = string.Join(' ', Enumerable.Range(0, 10_100));
+            var first = cluster.ExecAsync(2, "incr {t}first"); // the next two queue up behind it
+            var transaction = CommitAsync(cluster, ToystoreCommand.Of("INCR", "{t}n"), ToystoreCommand.Of("DEL", "{t}first"));
+            var large = cluster.ExecAsync(2, "sadd {t}set " + members);
+            Assert.Equal("[1]", await first);
+            Assert.IsType<CommandOutcome.Many>(await transaction);
+            Assert.Equal("[10100]", await large);
+
+            var copy = await CommitAsync(cluster, ToystoreCommand.Of("INCR", "{t}n"), ToystoreCommand.Of("COPY", "{t}set", "{t}copy"));
+            Assert.Equal(NotDoneReason.TooLarge, Assert.IsType<CommandOutcome.NotDone>(copy).Reason);
+            Assert.Equal("[2 0]", await cluster.ExecAsync(2, "incr {t}n", "exists {t}copy"));
+        });
+
+    [Fact]
+    public void A_transaction_whose_overhead_exceeds_one_write_set_writes_nothing() =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var strings = Enumerable.Range(0, 32).Select(static n => ToystoreCommand.Of("SETRANGE", $"{{t}}{n}", (1 << 20) - 200, "x"));
+            var members = Enumerable.Range(0, 700).Select(static n => ToystoreCommand.Of("SADD", "{t}s", n));
+            var refusal = Assert.IsType<CommandOutcome.NotDone>(await CommitAsync(cluster, [.. strings, .. members]));
+            Assert.Equal(NotDoneReason.TooLarge, refusal.Reason);
+            Assert.Contains("overhead", refusal.Detail, StringComparison.Ordinal);
+            Assert.Equal("[0 0]", await cluster.ExecAsync(2, "exists {t}0", "exists {t}s"));
+        });
+
     private static async Task<CommandOutcome> CommitAsync(TestCluster cluster, params ToystoreCommand[] commands)
     {
         var parsed = ParsedRequest.Of(new CommandRequest(commands) { IsTransaction = true });
