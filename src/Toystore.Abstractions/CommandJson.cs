@@ -77,16 +77,21 @@ internal static class CommandJson
         ElementJson.Read(bytes, out problem, isWrite: true, read: static root =>
         {
             var commands = ElementJson.Needed(WithOnly(root, "commands"), "commands").EnumerateArray();
-            return new CommandRequest([.. commands.Select(static each => CommandOf(WithOnly(each, CommandMembers)))]) { IsTransaction = true };
+            return new CommandRequest([.. commands.Select(static each => CommandOf(WithOnly(each, CommandMembers)))])
+            {
+                IsTransaction = true,
+            };
         });
 
     /// <summary>Reads the body of an answer; null if it is none.</summary>
-    public static CommandOutcome? ReadReply(ReadOnlyMemory<byte> bytes) =>
-        ElementJson.Read(bytes, out _, static root =>
-            ElementJson.Given(root, "failedCondition") is { } index ? new CommandOutcome.ConditionFailed(index.GetInt32())
+    public static CommandOutcome? ReadReply(ReadOnlyMemory<byte> bytes) => ElementJson.Read(bytes, out _, static root => ElementJson.Given(
+                root,
+                "failedCondition"
+            )
+                is { } index
+                ? new CommandOutcome.ConditionFailed(index.GetInt32())
             : root.TryGetProperty("reply", out var reply) ? ReplyOf(reply)
-            : throw new FormatException()
-        );
+            : throw new FormatException());
 
     /// <summary>Reads the data of a channel's event; null for an event that this release does not know.</summary>
     public static ChannelEvent? ReadEvent(ReadOnlySpan<byte> bytes)
@@ -112,7 +117,9 @@ internal static class CommandJson
         if (ElementJson.Given(command, "key") is { } name)
         {
             arguments.Add(
-                Key.TryCreate(ElementJson.ReadBytes(name), out var key) ? key.Memory : throw new FormatException("A key has 1 to 4096 bytes.")
+                Key.TryCreate(ElementJson.ReadBytes(name), out var key)
+                    ? key.Memory
+                    : throw new FormatException("A key has 1 to 4096 bytes.")
             );
         }
 

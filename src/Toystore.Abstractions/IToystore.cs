@@ -114,7 +114,9 @@ public interface IToystore
     /// <remarks>Blocking and cancellation work as for <see cref="ExecuteAsync"/>.</remarks>
     ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
         new(
-            new CommandOutcome.Invalid($"{GetType().Name} does not offer transactions or scripts. A wrapper can derive from DelegatingToystore.")
+            new CommandOutcome.Invalid(
+                $"{GetType().Name} does not offer transactions or scripts. A wrapper can derive from DelegatingToystore."
+            )
             {
                 IsNotOffered = true,
             }

@@ -10,7 +10,11 @@ public static partial class ToystoreExtensions
     /// such key.
     /// </summary>
     /// <exception cref="ToystoreException">The key could not be read.</exception>
-    public static async ValueTask<TimeSpan?> GetTimeToLiveAsync(this IToystore store, Key key, CancellationToken cancellationToken = default)
+    public static async ValueTask<TimeSpan?> GetTimeToLiveAsync(
+        this IToystore store,
+        Key key,
+        CancellationToken cancellationToken = default
+    )
     {
         var reply = (CommandOutcome.Number)await store.ReplyAsync(KeyCommand.Of("PTTL", key), cancellationToken);
         return reply.Value switch

@@ -118,7 +118,8 @@ public sealed class ToystoreTransaction
     public ToystoreTransaction Add<T>(ToystoreSet<T> set, T member) => Call("SADD", KeyOf(set), set.BytesOf(member));
 
     /// <summary>Adds a member to a sorted set, or changes its score.</summary>
-    public ToystoreTransaction Add<T>(ToystoreSortedSet<T> set, T member, double score) => Call("ZADD", KeyOf(set), score, set.BytesOf(member));
+    public ToystoreTransaction Add<T>(ToystoreSortedSet<T> set, T member, double score) =>
+        Call("ZADD", KeyOf(set), score, set.BytesOf(member));
 
     /// <summary>Adds an item to the end of a queue.</summary>
     public ToystoreTransaction Enqueue<T>(ToystoreQueue<T> queue, T item) => Call("RPUSH", KeyOf(queue), queue.BytesOf(item));

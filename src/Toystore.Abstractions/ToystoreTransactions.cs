@@ -40,7 +40,9 @@ public static class ToystoreTransactions
             backoff ??= new ConflictBackoff(RetryTime, TimeProvider.System); // so that even a slow function is retried
         } while (await backoff.TryWaitAsync(cancellationToken));
 
-        throw new ToystoreException("The transaction was not committed, because other clients kept changing its keys. Retry, or use a script.")
+        throw new ToystoreException(
+            "The transaction was not committed, because other clients kept changing its keys. Retry, or use a script."
+        )
         {
             Reason = ToystoreError.Conflict,
         };
@@ -93,7 +95,9 @@ public static class ToystoreTransactions
         await store.RunAsync(request, cancellationToken) switch
         {
             // The node's own words say which command met the wrong type.
-            CommandOutcome.Invalid { IsWrongType: true, Problem: var problem } => throw new ToystoreException($"{operation} failed. {problem}")
+            CommandOutcome.Invalid { IsWrongType: true, Problem: var problem } => throw new ToystoreException(
+                $"{operation} failed. {problem}"
+            )
             {
                 Reason = ToystoreError.WrongType,
             },

@@ -51,8 +51,7 @@ public static class ToystoreWorkerHosting
         {
             var options = provider.GetRequiredService<IOptionsFactory<WorkerOptions>>().Create(queue);
             configure?.Invoke(options);
-            var store =
-                options.Store?.Invoke(provider)
+            var store = options.Store?.Invoke(provider)
                 ?? provider.GetService<IToystore>()
                 ?? throw new InvalidOperationException($"The worker for {queue} has no store. Call AddToystoreClient or AddToystore.");
             return new QueueWorker<T, THandler>(store.GetWorkQueue(queue, typeOf(store), options), options, provider);

@@ -19,13 +19,13 @@ public static class ToystoreOutputCacheHosting
     /// responses and evictions. Call <c>AddOutputCache</c> as well to define policies.
     /// </summary>
     /// <remarks>The options start as those of the other caches. <paramref name="configure"/> changes them for this cache only.</remarks>
-    public static IServiceCollection AddToystoreOutputCache(this IServiceCollection services, Action<ToystoreCacheOptions>? configure = null)
+    public static IServiceCollection AddToystoreOutputCache(
+        this IServiceCollection services,
+        Action<ToystoreCacheOptions>? configure = null
+    )
     {
         ToystoreCachingExtensions.AddOptions(services, configure: null);
-        return services
-            .AddHttpContextAccessor()
-            .AddOutputCache()
-            .Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(Create));
+        return services.AddHttpContextAccessor().AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(Create));
 
         ToystoreOutputCacheStore Create(IServiceProvider provider)
         {

@@ -71,5 +71,6 @@ internal static class PasswordInput
         return typed;
     }
 
-    private static UsageException WrongLength() => new($"A password must have 1 to {BytesMax} bytes: type it at the prompt, or pipe it in.");
+    private static UsageException WrongLength() =>
+        new($"A password must have 1 to {BytesMax} bytes: type it at the prompt, or pipe it in.");
 }

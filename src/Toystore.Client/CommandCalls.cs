@@ -43,7 +43,13 @@ internal static class CommandCalls
     {
         // The body of a KeyCommand has the database in its key, which earlier releases understand.
         var query = request.Database == 0 || request.IsOnOneKey ? "" : FormattableString.Invariant($"?database={request.Database}");
-        return Post(node, (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query, body, "application/json", announcedBytesMin);
+        return Post(
+            node,
+            (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query,
+            body,
+            "application/json",
+            announcedBytesMin
+        );
     }
 
     /// <summary>Creates the request that publishes a message.</summary>

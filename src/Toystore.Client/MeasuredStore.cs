@@ -75,7 +75,9 @@ internal sealed class MeasuredStore(IToystore inner, ToystoreClientSettings sett
 
     /// <inheritdoc/>
     public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-        MeasureAsync(request is { IsTransaction: false, Commands: [var only] } ? only.Name : "transaction", () => base.RunAsync(request, cancellationToken));
+        MeasureAsync(request is { IsTransaction: false, Commands: [var only] } ? only.Name : "transaction", () =>
+            base.RunAsync(request, cancellationToken)
+        );
 
     /// <inheritdoc/>
     public override ValueTask<long> PublishAsync(

@@ -87,8 +87,12 @@ public static class ToystoreClientBuilderExtensions
                 );
         }
 
-        services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName));
-        services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName));
+        services.ConfigureOpenTelemetryTracerProvider(static traces =>
+            traces.AddSource(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName)
+        );
+        services.ConfigureOpenTelemetryMeterProvider(static metrics =>
+            metrics.AddMeter(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName)
+        );
 
         ToystoreHttpClient ClientOf(IServiceProvider provider) => provider.GetRequiredKeyedService<ToystoreHttpClient>(key);
     }

@@ -10,7 +10,8 @@ internal static class CommandOutcomes
     private const int NestingMax = 32; // JSON parsers commonly stop at 64
 
     /// <summary>Returns the outcome for a reply.</summary>
-    public static CommandOutcome Of(Reply reply) => reply is Reply.Error error ? CommandOutcome.OfFailure(FailureOf(error)) : ItemOf(reply, 0);
+    public static CommandOutcome Of(Reply reply) =>
+        reply is Reply.Error error ? CommandOutcome.OfFailure(FailureOf(error)) : ItemOf(reply, 0);
 
     /// <summary>Returns the outcome of a write that has failed. An error without a cause is the command's own: nothing was done.</summary>
     public static ElementWriteOutcome FailureOf(Reply.Error error) =>

@@ -248,12 +248,7 @@ internal static class ElementCommands
         : [];
 
     private static List<CollectionElement> ElementsOf(IReadOnlyList<Reply> namesAndValues, CollectionType type) =>
-        [
-            .. namesAndValues
-                .Select(static part => ((Reply.Bulk)part).Bytes)
-                .Chunk(2)
-                .Select(pair => ElementOf(pair[0], pair[1], type)),
-        ];
+        [.. namesAndValues.Select(static part => ((Reply.Bulk)part).Bytes).Chunk(2).Select(pair => ElementOf(pair[0], pair[1], type))];
 
     private static CollectionElement EntryOf(Reply entry) =>
         entry is Reply.Array([Reply.Bulk(var id), Reply.Array(var fields)])

@@ -51,7 +51,9 @@ internal sealed class InMemoryKeys(InMemoryToystore store)
             }
             else
             {
-                ResultOf(open.Content.String is { } value ? store.PutAsync(open.Key, value, LastWrite) : store.DeleteAsync(open.Key, LastWrite));
+                ResultOf(
+                    open.Content.String is { } value ? store.PutAsync(open.Key, value, LastWrite) : store.DeleteAsync(open.Key, LastWrite)
+                );
             }
         }
 

@@ -186,8 +186,7 @@ internal readonly record struct Denial(DenialKind Kind, int Word)
     public Reply.Error ToError(Permit permit, Right right, Words request) => ToError("NOPERM", permit, right, request);
 
     /// <summary>Returns the error for a script.</summary>
-    public Reply.Error ToScriptError(Permit permit, Right right, Words request) =>
-        ToError(InScript, permit, right, request);
+    public Reply.Error ToScriptError(Permit permit, Right right, Words request) => ToError(InScript, permit, right, request);
 
     private Reply.Error ToError(string start, Permit permit, Right right, Words request) =>
         new(

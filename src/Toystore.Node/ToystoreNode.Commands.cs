@@ -93,7 +93,9 @@ public sealed partial class ToystoreNode
         var tickets = new List<WriteGate.Ticket>();
         try
         {
-            foreach (var ticket in job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>())
+            foreach (
+                var ticket in job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>()
+            )
             {
                 if (ticket.MustWait)
                 {

@@ -9,7 +9,10 @@ internal sealed class ClusterLease(bool isAcquired) : RateLimitLease
     public static readonly ClusterLease Acquired = new(isAcquired: true);
 
     /// <summary>The answer to a synchronous attempt.</summary>
-    public static readonly ClusterLease NotAttempted = new(isAcquired: false) { Reason = "This limit needs the cluster: call AcquireAsync." };
+    public static readonly ClusterLease NotAttempted = new(isAcquired: false)
+    {
+        Reason = "This limit needs the cluster: call AcquireAsync.",
+    };
 
     /// <inheritdoc/>
     public override bool IsAcquired => isAcquired;

@@ -65,9 +65,14 @@ public static class ToystoreRateLimitHosting
         ArgumentNullException.ThrowIfNull(keyPrefix);
         if (services.Any(service => service.ImplementationInstance is RequestLimit other && other.Name == name))
         {
-            throw new ArgumentException($"A rate limit named \"{name}\" is already registered. Give each limit its own name.", nameof(name));
+            throw new ArgumentException(
+                $"A rate limit named \"{name}\" is already registered. Give each limit its own name.",
+                nameof(name)
+            );
         }
 
-        return services.AddSingleton(new RequestLimit(name, limit, partitionBy, keyPrefix, isGlobal)).AddToystoreRateLimiter(static _ => { });
+        return services
+            .AddSingleton(new RequestLimit(name, limit, partitionBy, keyPrefix, isGlobal))
+            .AddToystoreRateLimiter(static _ => { });
     }
 }

@@ -93,7 +93,8 @@ public sealed class ToystoreRateLimiter : RateLimiter
             _lastRefusal = new(permits, wait, _time.GetTimestamp());
             return new(isAcquired: false) { RetryAfter = wait };
         }
-        catch (ToystoreException failure) when (failure.Reason is not (ToystoreError.Invalid or ToystoreError.AccessDenied or ToystoreError.WrongType))
+        catch (ToystoreException failure)
+            when (failure.Reason is not (ToystoreError.Invalid or ToystoreError.AccessDenied or ToystoreError.WrongType))
         {
             OnFailure?.Invoke(failure);
             var isAllowed = _limit.AllowWithoutMajority;

@@ -234,7 +234,10 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 )
                 .EndAsync(Cancel);
 
-        Assert.Equal("milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs\n", (await RunAsync(secret)).Expect(0).Output);
+        Assert.Equal(
+            "milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs\n",
+            (await RunAsync(secret)).Expect(0).Output
+        );
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);
     }
 

@@ -55,7 +55,8 @@ public sealed class StatusProblemTests : RealProcessTests
         node.Flags =
         [
             .. (string[])["--certificate", certificate, "--backup-to", Path.Combine(Root, "backups")],
-            .. (string[])["--peer-certificate", certificate, "--peer-ca", authority.CertificateFile, "--peer-tls", "prefer", "--peer-names", "any"],
+            .. (string[])
+                ["--peer-certificate", certificate, "--peer-ca", authority.CertificateFile, "--peer-tls", "prefer", "--peer-names", "any"],
         ];
         node.Start();
         CommandResult? status = null;
@@ -63,7 +64,14 @@ public sealed class StatusProblemTests : RealProcessTests
             "the node is healthy, and reports its backup schedule",
             async () =>
             {
-                status = await ToystoreAsync("status", "--json", "--node", $"https://{node.HttpAddress}", "--ca", authority.CertificateFile);
+                status = await ToystoreAsync(
+                    "status",
+                    "--json",
+                    "--node",
+                    $"https://{node.HttpAddress}",
+                    "--ca",
+                    authority.CertificateFile
+                );
                 return status.ExitCode == 0 && status.Output.Contains("intervalSeconds", StringComparison.Ordinal);
             },
             Cancel

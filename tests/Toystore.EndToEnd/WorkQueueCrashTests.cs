@@ -101,7 +101,9 @@ public sealed class WorkQueueCrashTests : RealProcessTests
         {
             while (workers.Count < 3)
             {
-                var worker = Keep(RunningProcess.Start(Dotnet.Host, [.. words, "Concurrency=30", "RetryDelay=00:00:00.2"], directory: Root));
+                var worker = Keep(
+                    RunningProcess.Start(Dotnet.Host, [.. words, "Concurrency=30", "RetryDelay=00:00:00.2"], directory: Root)
+                );
                 workers.Add(worker.EndAsync(Cancel, 4 * Patience.Limit), worker);
             }
 
@@ -117,7 +119,11 @@ public sealed class WorkQueueCrashTests : RealProcessTests
         await work;
         foreach (var (ended, worker) in workers)
         {
-            await Patience.UntilAsync("the host is up", () => worker.Text.Contains("Application started", StringComparison.Ordinal), Cancel);
+            await Patience.UntilAsync(
+                "the host is up",
+                () => worker.Text.Contains("Application started", StringComparison.Ordinal),
+                Cancel
+            );
             Assert.True(worker.IsRunning, "A worker's host has stopped.");
             worker.Terminate();
             records.AddRange(RecordsOf((await ended).Expect(0)));

@@ -8,7 +8,11 @@ namespace Toystore.Tests;
 internal sealed class TestSite(WebApplication app) : IAsyncDisposable
 {
     // All instances have one host name, as behind a load balancer.
-    private readonly HttpClient _browser = new() { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { Host = "localhost" } };
+    private readonly HttpClient _browser = new()
+    {
+        BaseAddress = new Uri(app.Urls.Single()),
+        DefaultRequestHeaders = { Host = "localhost" },
+    };
 
     public IServiceProvider Services => app.Services;
 

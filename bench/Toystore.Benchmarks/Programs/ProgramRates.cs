@@ -34,7 +34,9 @@ internal static class ProgramRates
             {
                 var chosen = parsed.GetRequiredValue(only);
                 List<BenchCluster> clusters = [];
-                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs), clusters, chosen), load => chosen.Contains(load.Name));
+                var loads = Array.FindAll(await LoadsAsync(output, parsed.GetValue(jobs), clusters, chosen), load =>
+                    chosen.Contains(load.Name)
+                );
                 await CompareAsync(output, loads, clusters, parsed.GetValue(builds)!, parsed.GetValue(sizes)!, parsed.GetValue(rounds));
             }
         );
@@ -60,7 +62,14 @@ internal static class ProgramRates
         return loads;
     }
 
-    private static async Task CompareAsync(TextWriter output, RedisLoad[] loads, List<BenchCluster> clusters, Build[] others, int[] sizes, int rounds)
+    private static async Task CompareAsync(
+        TextWriter output,
+        RedisLoad[] loads,
+        List<BenchCluster> clusters,
+        Build[] others,
+        int[] sizes,
+        int rounds
+    )
     {
         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
         var redis = await rivals.StartWithReplicasAsync(output, 2);

@@ -26,7 +26,9 @@ internal static class WorkQueueLoad
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<IToystore>(store);
-        builder.Services.AddToystoreWorker<Mail, Sender>("mail", options => options.Concurrency = new BackgroundJobServerOptions().WorkerCount);
+        builder.Services.AddToystoreWorker<Mail, Sender>("mail", options =>
+            options.Concurrency = new BackgroundJobServerOptions().WorkerCount
+        );
         using var host = builder.Build();
         await host.StartAsync();
         var queue = store.GetWorkQueue<Mail>("mail");

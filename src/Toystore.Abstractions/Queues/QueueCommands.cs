@@ -37,7 +37,9 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
 
     /// <summary>Adds a job. Returns false if its id is known.</summary>
     public async Task<bool> EnqueueAsync(string id, ReadOnlyMemory<byte> payload, TimeSpan delay, CancellationToken cancellationToken) =>
-        IsTrue(await WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken));
+        IsTrue(
+            await WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken)
+        );
 
     /// <summary>Adds a job as part of a transaction.</summary>
     public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, string id, ReadOnlyMemory<byte> payload, TimeSpan delay)
@@ -51,7 +53,11 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     {
         List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Wanted];
         arguments.AddRange(Milliseconds(options.Lease), options.MaxAttempts);
-        arguments.AddRange(Milliseconds(options.RetryDelay), Milliseconds(options.MaxRetryDelay), Milliseconds(options.DeduplicationWindow));
+        arguments.AddRange(
+            Milliseconds(options.RetryDelay),
+            Milliseconds(options.MaxRetryDelay),
+            Milliseconds(options.DeduplicationWindow)
+        );
         arguments.Add(request.Settlements.Count);
         foreach (var (job, action, error) in request.Settlements)
         {
@@ -99,7 +105,9 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
         string? to = null;
         while (true)
         {
-            var reply = Items(await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, [from, to ?? "+inf"], cancellationToken));
+            var reply = Items(
+                await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, [from, to ?? "+inf"], cancellationToken)
+            );
             to ??= $"{reply[0]}";
             var page = Items(reply[1]);
             if (page.Count == 0)

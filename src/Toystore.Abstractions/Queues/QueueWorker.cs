@@ -74,7 +74,8 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
         JobLease.CancelSafely(_aborting);
         try
         {
-            await Task.WhenAll(_loops, queue.Receiver.WhenIdleAsync()).WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None);
+            await Task.WhenAll(_loops, queue.Receiver.WhenIdleAsync())
+                .WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None);
         }
         catch (TimeoutException)
         {

@@ -40,7 +40,8 @@ internal static class InitCommand
         };
         var tls = new Option<bool>("--tls")
         {
-            Description = "Encrypt all traffic: create a CA, the nodes' certificates and a first user, and configure the nodes to use them.",
+            Description =
+                "Encrypt all traffic: create a CA, the nodes' certificates and a first user, and configure the nodes to use them.",
         };
         var force = new Option<bool>("--force")
         {

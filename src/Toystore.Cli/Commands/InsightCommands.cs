@@ -35,7 +35,10 @@ internal static class InsightCommands
     public static Command Hot(SharedOptions shared, Terminal terminal)
     {
         var limit = Limit();
-        var command = new Command("hot", "Show the busiest keys and commands of all nodes, from samples of the last two minutes.") { limit };
+        var command = new Command("hot", "Show the busiest keys and commands of all nodes, from samples of the last two minutes.")
+        {
+            limit,
+        };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
@@ -50,8 +53,15 @@ internal static class InsightCommands
     public static Command Big(SharedOptions shared, Terminal terminal)
     {
         var limit = Limit();
-        var prefix = new Option<string>("--prefix") { Description = "Count only the keys with this prefix, and group them by the next part." };
-        var command = new Command("big", "Scan the cluster for its largest keys, and for sizes by prefix, type and database.") { prefix, limit };
+        var prefix = new Option<string>("--prefix")
+        {
+            Description = "Count only the keys with this prefix, and group them by the next part.",
+        };
+        var command = new Command("big", "Scan the cluster for its largest keys, and for sizes by prefix, type and database.")
+        {
+            prefix,
+            limit,
+        };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
@@ -114,7 +124,9 @@ internal static class InsightCommands
 
     private static Task PrintAsync(Terminal terminal, BigReport report)
     {
-        Print(terminal, ["key", "type", "size"], report.Largest, static big => [KeyText(big.Database, big.Key), big.Type, Sizes.Bytes(big.Bytes)]);
+        Print(terminal, ["key", "type", "size"], report.Largest, static big =>
+            [KeyText(big.Database, big.Key), big.Type, Sizes.Bytes(big.Bytes)]
+        );
         foreach (var (title, groups) in new[] { ("prefix", report.Prefixes), ("type", report.Types), ("database", report.Databases) })
         {
             Print(terminal, [title, "keys", "size"], groups, static group =>

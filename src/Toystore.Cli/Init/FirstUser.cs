@@ -33,10 +33,9 @@ internal static class FirstUser
     {
         var members = plan.Members.Take(NodesListed).ToList();
         var (http, redis) = plan.Entry;
-        var forward =
-            plan is { Kind: InitKind.Kubernetes, PublicHost: null }
-                ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"
-                : "";
+        var forward = plan is { Kind: InitKind.Kubernetes, PublicHost: null }
+            ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"
+            : "";
         var afterRenewal = plan.Kind switch
         {
             InitKind.Systemd => "copy each .pem file to its machine",

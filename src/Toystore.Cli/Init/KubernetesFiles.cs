@@ -96,7 +96,9 @@ internal static class KubernetesFiles
     private static string Audience(InitPlan plan) =>
         plan.PublicHost is null
             ? $"""
-                Applications find the cluster at {Scheme(plan)}://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
+                Applications find the cluster at {Scheme(
+                    plan
+                )}://toystore-clients.{plan.Namespace}.svc:8101, and Redis clients at port 7101 of that name.
                 For a namespace other than {plan.Namespace}, or clients outside Kubernetes, run init with --namespace or --announce.
                 """
             : $"Applications find the cluster at {Scheme(plan)}://{plan.Members[0].Http}, Redis clients at {plan.Members[0].Redis}, and Sentinel clients at {plan.SentinelOf(plan.Members[0])}. Each further node has the next port.";

@@ -42,7 +42,13 @@ internal static class SystemdFiles
 
     public static InitRun Of(InitPlan plan) =>
         new(
-            [new InitFile("toystore@.service", "the systemd unit, the same on all machines", Unit.Replace("{TLS}", Flags(plan), StringComparison.Ordinal))],
+            [
+                new InitFile(
+                    "toystore@.service",
+                    "the systemd unit, the same on all machines",
+                    Unit.Replace("{TLS}", Flags(plan), StringComparison.Ordinal)
+                ),
+            ],
             $"""
             Next, on each machine, as root:
               1. Install the runtime of ASP.NET Core 10, and copy {Program()} to /opt/toystore.

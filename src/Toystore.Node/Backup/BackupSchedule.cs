@@ -76,12 +76,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
             "By",
             "Bytes that the last complete backup added to its destination."
         );
-        meter.CreateObservableGauge(
-            "toystore.backup.duration",
-            () => DurationSeconds,
-            "s",
-            "Time that the last complete backup took."
-        );
+        meter.CreateObservableGauge("toystore.backup.duration", () => DurationSeconds, "s", "Time that the last complete backup took.");
     }
 
     /// <inheritdoc/>

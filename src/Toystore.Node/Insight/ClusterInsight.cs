@@ -90,7 +90,10 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
         }
     }
 
-    private async Task<(List<InsightAnswer>, List<MissingMember>)> AskAllAsync(InsightQuestion question, CancellationToken cancellationToken)
+    private async Task<(List<InsightAnswer>, List<MissingMember>)> AskAllAsync(
+        InsightQuestion question,
+        CancellationToken cancellationToken
+    )
     {
         Member[] members = [.. parts.Cluster.Now.Topology.Members];
         var replies = await Task.WhenAll(members.Select(member => AskAsync(member.Id, question, AnswerTimeout, cancellationToken)));

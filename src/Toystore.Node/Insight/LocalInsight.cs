@@ -68,7 +68,11 @@ internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? acti
         question.Slow is null or { TotalSeconds: >= 0 and <= InsightLimits.SecondsMax }
         && question.Sizes
             is null
-                or { Slots: not null, Prefix.Length: <= InsightLimits.PrefixBytesMax, From: null or { After.Length: > 0 and <= Key.BytesMax } }
+                or {
+                    Slots: not null,
+                    Prefix.Length: <= InsightLimits.PrefixBytesMax,
+                    From: null or { After.Length: > 0 and <= Key.BytesMax }
+                }
         && (question.Sizes?.Slots ?? []).All(static slot => slot is >= 0 and < Slot.Count);
 
     private static HotReport Hot(RequestSampler.Estimates sampled, Permit permit)
@@ -100,7 +104,10 @@ internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? acti
                     Databases.Of(entry.Key),
                     entry.Key.Length == 0 ? null : Printable.Escaped(Databases.NameOf(entry.Key)),
                     entry.Script,
-                    entry.Client with { Name = entry.Client.Name[..Math.Min(entry.Client.Name.Length, ClientNameMax)] },
+                    entry.Client with
+                    {
+                        Name = entry.Client.Name[..Math.Min(entry.Client.Name.Length, ClientNameMax)],
+                    },
                     entry.Took.TotalSeconds,
                     entry.Spent
                 )),

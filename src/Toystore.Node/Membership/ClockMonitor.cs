@@ -93,7 +93,9 @@ internal sealed class ClockMonitor : IBackgroundJob
             if ((UnixTime.From(systemTime) - reading.Physical).Duration() <= trust.Limit)
             {
                 _agreeing.Add(from);
-                _clock.Judge(now => now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now);
+                _clock.Judge(now =>
+                    now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now
+                );
                 return true;
             }
 

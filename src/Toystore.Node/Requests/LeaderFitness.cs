@@ -91,9 +91,8 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
     }
 
     private bool HasOwnerWithRightClock(Slot slot) =>
-        Array.Exists(
-            cluster.Now.Ring.Owners(slot).ToArray(),
-            owner => owner != cluster.Now.Self && leaders.CanReach(owner) && !time.CorrectedMembers.Contains(owner)
+        Array.Exists(cluster.Now.Ring.Owners(slot).ToArray(), owner =>
+            owner != cluster.Now.Self && leaders.CanReach(owner) && !time.CorrectedMembers.Contains(owner)
         );
 
     private sealed record DiskRefusal(PeerReply.Refused Reply, Deadline Expiry);

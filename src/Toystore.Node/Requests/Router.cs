@@ -65,7 +65,12 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                     ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
                 : options.IsOrdered ? await ReadInOrderAsync(parts.Cluster.Now, key, options, deadline, cancellationToken)
                 : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
-            if (acceptsStale && outcome is ReadOutcome.Unavailable && parts.Doubt is null && (!options.IsOrdered || MayFallBack(key, outcome)))
+            if (
+                acceptsStale
+                && outcome is ReadOutcome.Unavailable
+                && parts.Doubt is null
+                && (!options.IsOrdered || MayFallBack(key, outcome))
+            )
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;

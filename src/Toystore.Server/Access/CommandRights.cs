@@ -40,7 +40,9 @@ internal static class CommandRights
                 var right = RightOf(request);
                 caller.LogRefusal(denial, right, request, isTransaction);
                 var reason = denial.ToError(permit, right, request).Detail.TrimEnd('.');
-                throw new NotAllowedException($"{reason}. An admin can allow this use of '{right}' with `toystore user set {caller.Name}`.");
+                throw new NotAllowedException(
+                    $"{reason}. An admin can allow this use of '{right}' with `toystore user set {caller.Name}`."
+                );
             }
         }
 

@@ -28,7 +28,11 @@ internal sealed class GuardedInsight(ToystoreNode node, Caller caller)
     }
 
     /// <summary>Scans the keys whose names have a prefix. Fails if the caller may have lost keys that are already counted.</summary>
-    public async IAsyncEnumerable<BigReport> ScanAsync(byte[] prefix, int rows, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<BigReport> ScanAsync(
+        byte[] prefix,
+        int rows,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         caller.Require(GuardedStore.Scan);
         var permit = caller.Permit;

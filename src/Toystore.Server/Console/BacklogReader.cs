@@ -29,7 +29,8 @@ internal static class BacklogReader
         return new QueueBacklog(counts[0], counts[1], counts[2], counts[3], counts[4])
         {
             LongestWait =
-                replies[^1] is CommandOutcome.Many([_, CommandOutcome.Text(var score)]) && Commands.Doubles.TryParse(score.Span, out var dueMs)
+                replies[^1] is CommandOutcome.Many([_, CommandOutcome.Text(var score)])
+                && Commands.Doubles.TryParse(score.Span, out var dueMs)
                     ? TimeSpan.FromMilliseconds(nowMs - dueMs)
                     : null,
         };

@@ -85,7 +85,10 @@ internal static class ElementEdit
                 {
                     var saved = await CommitAsync(
                         Expect(shown.Value, "LINDEX", name, index),
-                        ToystoreCommand.Of("LLEN", name) with { Expected = new CommandOutcome.Number(length.Value) },
+                        ToystoreCommand.Of("LLEN", name) with
+                        {
+                            Expected = new CommandOutcome.Number(length.Value),
+                        },
                         ToystoreCommand.Of("LSET", name, index, edited.Value)
                     );
                     return saved is CommandOutcome.Many && await HasMissedItemAsync()
@@ -115,5 +118,8 @@ internal static class ElementEdit
     }
 
     private static ToystoreCommand Expect(ReadOnlyMemory<byte> reply, string command, params object[] arguments) =>
-        ToystoreCommand.Of(command, arguments) with { Expected = new CommandOutcome.Text(reply) };
+        ToystoreCommand.Of(command, arguments) with
+        {
+            Expected = new CommandOutcome.Text(reply),
+        };
 }

@@ -60,7 +60,15 @@ internal sealed class TypedCommand
     public bool Clears => _name == "CLEAR" && _words.Count == 1;
 
     private bool HasTextReply =>
-        (_name, _subcommand) is ("INFO", _) or ("CLIENT", "LIST" or "INFO") or ("CLUSTER", "NODES" or "INFO") or ("MEMORY" or "LATENCY", "DOCTOR");
+        (_name, _subcommand)
+            is
+                ("INFO", _)
+                or
+                ("CLIENT", "LIST" or "INFO")
+                or
+                ("CLUSTER", "NODES" or "INFO")
+                or
+                ("MEMORY" or "LATENCY", "DOCTOR");
 
     private string? Refusal =>
         (_name, _subcommand) switch

@@ -131,12 +131,20 @@ internal sealed class HttpDoor(
 
         if (path is "watch")
         {
-            return new WatchRoute(new GuardedStore(store, caller, throws: true).InDatabase(database), _streams).HandleAsync(context, target);
+            return new WatchRoute(new GuardedStore(store, caller, throws: true).InDatabase(database), _streams).HandleAsync(
+                context,
+                target
+            );
         }
 
         if (path is "commands" or "transactions" || path.StartsWith("channels/", StringComparison.Ordinal))
         {
-            var routes = new CommandRoutes(new GuardedStore(Observed(caller), caller, throws: true).InDatabase(database), options, rooms, _streams);
+            var routes = new CommandRoutes(
+                new GuardedStore(Observed(caller), caller, throws: true).InDatabase(database),
+                options,
+                rooms,
+                _streams
+            );
             return path is "commands" or "transactions"
                 ? routes.HandleCommand(context, target, isTransaction: path is "transactions")
                 : routes.HandleChannel(context, target, path[9..]);

@@ -82,7 +82,8 @@ internal sealed class InsightRoutes(GuardedInsight insight, EventStreams streams
                         : $"The prefix must be percent-encoded, and can have at most {InsightLimits.PrefixBytesMax} bytes.";
                     break;
                 default:
-                    problem = $"The query parameter '{name}' is unknown here. All reports take limit; slow also takes last, and big takes prefix.";
+                    problem =
+                        $"The query parameter '{name}' is unknown here. All reports take limit; slow also takes last, and big takes prefix.";
                     break;
             }
         }

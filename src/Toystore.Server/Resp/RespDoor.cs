@@ -124,8 +124,7 @@ internal sealed class RespDoor : ConnectionHandler
         var (tls, from) = (connection.Features.Get<ITlsConnectionFeature>(), connection.RemoteEndPoint as IPEndPoint);
         var isHere =
             from is null || IPAddress.IsLoopback(from.Address) || from.Address.Equals((connection.LocalEndPoint as IPEndPoint)?.Address);
-        var caller =
-            (connection as LocalConnection)?.Caller
+        var caller = (connection as LocalConnection)?.Caller
             ?? _access.Of(new Origin("redis", from?.Address, from?.Port ?? 0, tls is not null || isHere), tls?.ClientCertificate);
         if (!caller.IsIn)
         {

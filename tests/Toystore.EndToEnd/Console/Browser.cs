@@ -140,7 +140,9 @@ internal sealed class Browser : IAsyncDisposable
         {
             if (Pictures is not null)
             {
-                await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(Pictures, name + ".png"), Animations = ScreenshotAnimations.Disabled });
+                await Page.ScreenshotAsync(
+                    new PageScreenshotOptions { Path = Path.Combine(Pictures, name + ".png"), Animations = ScreenshotAnimations.Disabled }
+                );
             }
         }
 

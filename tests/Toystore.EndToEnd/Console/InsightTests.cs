@@ -9,7 +9,8 @@ public sealed class InsightTests : RealProcessTests
 {
     private const int Keys = 100_000;
     private const string Hot = "hot:<img src=x onerror=alert(1)>[red]";
-    private const string Huge = "<b>log:</b>[/]-with-a-name-that-is-far-too-long-for-one-line-on-a-phone-0123456789012345678901234567890123456789";
+    private const string Huge =
+        "<b>log:</b>[/]-with-a-name-that-is-far-too-long-for-one-line-on-a-phone-0123456789012345678901234567890123456789";
     private const string Slow = "report:<script>alert(2)</script>";
     private const string Script = "local n = 0 for i = 1, 3e6 do n = n + i % 7 end return 1";
 

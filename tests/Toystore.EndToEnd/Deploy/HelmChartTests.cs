@@ -50,7 +50,10 @@ public sealed class HelmChartTests : DeploymentTests
         objects.Add("Secret/toystore", secrets["Secret/toystore"]);
         objects.Add("Secret/toystore-tls", secrets["Secret/toystore-tls"]);
         var key = Encoding.ASCII.GetBytes(Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
-        objects.Add("Secret/backup", JsonNode.Parse($$"""{ "kind": "Secret", "data": { "backup.key": "{{Convert.ToBase64String(key)}}" } }""")!);
+        objects.Add(
+            "Secret/backup",
+            JsonNode.Parse($$"""{ "kind": "Secret", "data": { "backup.key": "{{Convert.ToBase64String(key)}}" } }""")!
+        );
         StartPods(objects);
 
         var scrape = objects["ServiceMonitor/toystore"].At("spec/endpoints/0");

@@ -39,7 +39,9 @@ public sealed class InitTlsTests : DeploymentTests
         var compose = Manifests.Documents(Read("compose.yaml")).Single();
         foreach (var (node, service) in compose.At("services").AsObject().Select(named => named.Value!).Index())
         {
-            foreach (var mount in service.Items("volumes").Select(volume => volume.ToString().Split(':')).Where(parts => parts[0][0] == '.'))
+            foreach (
+                var mount in service.Items("volumes").Select(volume => volume.ToString().Split(':')).Where(parts => parts[0][0] == '.')
+            )
             {
                 Mount(node, mount[1], Read(mount[0]));
             }

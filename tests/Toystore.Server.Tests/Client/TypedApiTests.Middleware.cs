@@ -14,7 +14,9 @@ public abstract partial class TypedApiTests
         var limit = RateLimit.TokenBucket(10, 1, TimeSpan.FromHours(1));
         using var one = new ToystoreRateLimiter(Store, "limit", limit);
         using var other = new ToystoreRateLimiter(Store, "limit", limit);
-        var leases = await Task.WhenAll(Enumerable.Range(0, 30).Select(index => (index % 2 == 0 ? one : other).AcquireAsync(1, Cancel).AsTask()));
+        var leases = await Task.WhenAll(
+            Enumerable.Range(0, 30).Select(index => (index % 2 == 0 ? one : other).AcquireAsync(1, Cancel).AsTask())
+        );
         Assert.Equal(10, leases.Count(static lease => lease.IsAcquired));
     }
 

@@ -106,7 +106,12 @@ public abstract partial class TypedApiTests
         ];
         foreach (var (reason, message, name, arguments) in failures)
         {
-            var transaction = Store.CreateTransaction().Set("new", "v").Add(tags, "new").Remove(tags, "old").Call("PUBLISH", "news", "lost");
+            var transaction = Store
+                .CreateTransaction()
+                .Set("new", "v")
+                .Add(tags, "new")
+                .Remove(tags, "old")
+                .Call("PUBLISH", "news", "lost");
             var error = await Assert.ThrowsAsync<ToystoreException>(() => transaction.Call(name, arguments).CommitAsync(Cancel).AsTask());
             Assert.Contains(message, error.Message, StringComparison.Ordinal);
             Assert.Equal((reason, false, false), (error.Reason, error.MayBeDone, await Store.ExistsAsync("new", Cancel)));
@@ -140,7 +145,10 @@ public abstract partial class TypedApiTests
         );
         Assert.Equal((true, 4, new Item("eggs", 12)), (result.IsCommitted, attempts, await Store.GetAsync<Item>("item", Cancel)));
 
-        var refused = await Store.TransactAsync(async transaction => await transaction.IfAbsent("item").GetAsync<Item>("item", Cancel), Cancel);
+        var refused = await Store.TransactAsync(
+            async transaction => await transaction.IfAbsent("item").GetAsync<Item>("item", Cancel),
+            Cancel
+        );
         Assert.Equal((false, 0), (refused.IsConflict, refused.FailedCondition));
     }
 
@@ -150,7 +158,9 @@ public abstract partial class TypedApiTests
         var results = await Task.WhenAll(
             Enumerable
                 .Range(0, 20)
-                .Select(each => Store.CreateTransaction().IfAbsent("winner").Set("winner", each).Increment("n").CommitAsync(Cancel).AsTask())
+                .Select(each =>
+                    Store.CreateTransaction().IfAbsent("winner").Set("winner", each).Increment("n").CommitAsync(Cancel).AsTask()
+                )
         );
         var winner = Assert.Single(results.Index(), static each => each.Item.IsCommitted).Index;
         Assert.Equal((winner, 1), (await Store.GetAsync<int>("winner", Cancel), await Store.GetAsync<int>("n", Cancel)));
@@ -161,7 +171,9 @@ public abstract partial class TypedApiTests
     {
         await CallTextAsync("MSET pointer target target 41");
         const string Follow = "local n = redis.call('INCRBY', redis.call('GET', KEYS[1]), ARGV[1]) ";
-        await Assert.ThrowsAsync<ToystoreException>(() => Store.EvaluateAsync(Follow + "return {err='no'}", ["pointer"], [5], Cancel).AsTask());
+        await Assert.ThrowsAsync<ToystoreException>(() =>
+            Store.EvaluateAsync(Follow + "return {err='no'}", ["pointer"], [5], Cancel).AsTask()
+        );
         var reply = await Store.EvaluateAsync(Follow + "return {n, false, {'a'}, {err='NO way'}}", ["pointer"], [1], Cancel);
         Assert.Equal("[42 nil [a] NO way]", ReplyText(reply));
 

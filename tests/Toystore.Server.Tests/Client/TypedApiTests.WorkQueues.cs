@@ -35,7 +35,10 @@ public abstract partial class TypedApiTests
         Assert.True(await (await queue.ReceiveAsync(Cancel)).AbandonAsync("épuisé", Cancel));
 
         var letters = await queue.DeadLettersAsync(Cancel).ToListAsync(Cancel);
-        Assert.Equal([(unreadable, 1, false), (failing, 2, true)], letters.Select(static each => (each.Id, each.Attempts, each.IsReadable)));
+        Assert.Equal(
+            [(unreadable, 1, false), (failing, 2, true)],
+            letters.Select(static each => (each.Id, each.Attempts, each.IsReadable))
+        );
         Assert.Equal([0, 255], letters[0].Payload.ToArray());
         Assert.StartsWith("The payload cannot be read as Item", letters[0].Error, StringComparison.Ordinal);
         Assert.Equal((new Item("eggs", 1), "épuisé"), (letters[1].Value, letters[1].Error));

@@ -138,8 +138,7 @@ public sealed class QueueWorkerTests
         }
     }
 
-    private Task AdvanceUntilAsync(Func<bool> holds) =>
-        RedisServer.UntilAsync("the worker reacts", () =>
+    private Task AdvanceUntilAsync(Func<bool> holds) => RedisServer.UntilAsync("the worker reacts", () =>
         {
             _time.Advance(TimeSpan.FromSeconds(10));
             return Task.FromResult(holds());

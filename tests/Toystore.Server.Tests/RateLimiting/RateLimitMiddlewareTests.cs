@@ -25,9 +25,16 @@ public sealed class RateLimitMiddlewareTests
     [Fact]
     public async Task Three_instances_on_three_nodes_together_admit_exactly_the_limit()
     {
-        var members = FreePorts.Take(3).Select(static (port, index) => new MemberOptions { Id = $"n{index + 1}", Peer = $"127.0.0.1:{port}" }).ToList();
-        var nodes = members.ConvertAll(member => MemoryNodes.NodeOf(member, members, copies: 2, new MemoryStore(), static options => options.N = 3));
-        await using ToystoreNode first = nodes[0], second = nodes[1], third = nodes[2];
+        var members = FreePorts
+            .Take(3)
+            .Select(static (port, index) => new MemberOptions { Id = $"n{index + 1}", Peer = $"127.0.0.1:{port}" })
+            .ToList();
+        var nodes = members.ConvertAll(member =>
+            MemoryNodes.NodeOf(member, members, copies: 2, new MemoryStore(), static options => options.N = 3)
+        );
+        await using ToystoreNode first = nodes[0],
+            second = nodes[1],
+            third = nodes[2];
         await Task.WhenAll(nodes.Select(static node => node.StartAsync(Cancel)));
         foreach (var node in nodes)
         {
@@ -38,7 +45,8 @@ public sealed class RateLimitMiddlewareTests
 
         foreach (var limit in (RateLimit[])[RateLimit.FixedWindow(50, Hour), RateLimit.TokenBucket(50, 1, Hour)])
         {
-            void Register(IServiceCollection services) => services.AddToystoreRateLimiter("api", limit, keyPrefix: $"{limit.PermitsPerPeriod}:");
+            void Register(IServiceCollection services) =>
+                services.AddToystoreRateLimiter("api", limit, keyPrefix: $"{limit.PermitsPerPeriod}:");
             await using var one = await StartAsync(first, Register);
             await using var two = await StartAsync(second, Register);
             await using var three = await StartAsync(third, Register);
@@ -106,8 +114,7 @@ public sealed class RateLimitMiddlewareTests
     public async Task An_application_keeps_its_own_policy_status_and_handler()
     {
         var rejections = 0;
-        await using var site = await StartAsync(_store, services =>
-            services.AddToystoreRateLimiter(options =>
+        await using var site = await StartAsync(_store, services => services.AddToystoreRateLimiter(options =>
             {
                 options.AddPolicy("api", _ => RateLimitPartition.Get("plan", key => new ToystoreRateLimiter(_store, key, Twice)));
                 options.RejectionStatusCode = 403;
@@ -116,8 +123,7 @@ public sealed class RateLimitMiddlewareTests
                     rejections++;
                     return default;
                 };
-            })
-        );
+            }));
         Assert.Equal("200 200", await site.StatusesAsync("/api", "/api"));
         Assert.Equal((403, 3600), await site.GetAsync("/api"));
         Assert.Equal(1, rejections);
@@ -145,7 +151,10 @@ public sealed class RateLimitMiddlewareTests
     [Fact]
     public void Two_limits_cannot_share_a_name() =>
         Assert.Throws<ArgumentException>("name", static () =>
-            new ServiceCollection().AddKeyedSingleton("key", "value").AddToystoreRateLimiter("api", Twice).AddToystoreGlobalRateLimiter("api", Twice)
+            new ServiceCollection()
+                .AddKeyedSingleton("key", "value")
+                .AddToystoreRateLimiter("api", Twice)
+                .AddToystoreGlobalRateLimiter("api", Twice)
         );
 
     private static Task<TestSite> StartAsync(IToystore store, Action<IServiceCollection> register) =>

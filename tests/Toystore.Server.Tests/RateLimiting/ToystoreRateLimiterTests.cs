@@ -106,8 +106,7 @@ public sealed class ToystoreRateLimiterTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Only_the_majority_counts_in_a_partition(int alone) =>
-        TestCluster.Run(ThreeNodes, async cluster =>
+    public void Only_the_majority_counts_in_a_partition(int alone) => TestCluster.Run(ThreeNodes, async cluster =>
         {
             var limit = RateLimit.FixedWindow(3, TimeSpan.FromDays(1));
             var lenient = limit with { AllowWithoutMajority = true };

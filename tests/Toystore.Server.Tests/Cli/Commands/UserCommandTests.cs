@@ -57,7 +57,8 @@ public sealed class UserCommandTests : IDisposable
     [Theory]
     [InlineData("set ada >mypassword")]
     [InlineData("set ada <mypassword")]
-    public async Task A_password_cannot_be_passed_as_an_argument(string words) => Assert.Equal(ExitCode.Usage, await RunAsync(BrokenNode.Nobody(), words));
+    public async Task A_password_cannot_be_passed_as_an_argument(string words) =>
+        Assert.Equal(ExitCode.Usage, await RunAsync(BrokenNode.Nobody(), words));
 
     [Fact]
     public async Task A_rule_may_begin_with_a_dash_and_one_without_effect_is_reported()

@@ -55,7 +55,11 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(Require, Accept, true)]
     [InlineData(Require, Prefer, true)]
     [InlineData(Require, Require, true)]
-    public async Task The_first_request_is_answered_and_is_encrypted_if_both_modes_allow_it(PeerTlsMode? asker, PeerTlsMode? answerer, bool isHidden)
+    public async Task The_first_request_is_answered_and_is_encrypted_if_both_modes_allow_it(
+        PeerTlsMode? asker,
+        PeerTlsMode? answerer,
+        bool isHidden
+    )
     {
         await using var nodes = await StartAsync(Tls("ours/n1", asker), Tls("ours/n2", answerer));
         using var tap = new Tap(nodes.Listening);

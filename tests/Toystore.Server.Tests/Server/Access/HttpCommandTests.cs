@@ -43,7 +43,10 @@ public sealed class HttpCommandTests
             Assert.Equal(isAllowed, await client.GetStringAsync("own-mark", Cancel) == command);
         }
 
-        Assert.Equal(ToystoreError.AccessDenied, await ErrorOfAsync(client.CreateTransaction().IfEquals("log", "v").CommitAsync(Cancel).AsTask()));
+        Assert.Equal(
+            ToystoreError.AccessDenied,
+            await ErrorOfAsync(client.CreateTransaction().IfEquals("log", "v").CommitAsync(Cancel).AsTask())
+        );
         Assert.Equal(ToystoreError.AccessDenied, await ErrorOfAsync(client.InDatabase(1).CallAsync("GET", ["own"], Cancel).AsTask()));
         Assert.Equal(403, (await server.SendAsync("u", "GET /v1/keys/own?database=1")).Status);
     }
@@ -72,7 +75,12 @@ public sealed class HttpCommandTests
             ("POST /v1/commands?database=3", """{"command":"INCR","key":"k"}""", 200, """{"reply":42}"""),
             ("POST /v1/collections/s?database=3", """{"type":"set","elements":[{"name":"m"}]}""", 200, ""),
             ("POST /v1/commands?database=3", """{"command":"EXISTS","arguments":["k","s"]}""", 200, """{"reply":2}"""),
-            ("POST /v1/transactions?database=3", """{"commands":[{"command":"GET","key":"k","expect":null}]}""", 200, "\"failedCondition\":0"),
+            (
+                "POST /v1/transactions?database=3",
+                """{"commands":[{"command":"GET","key":"k","expect":null}]}""",
+                200,
+                "\"failedCondition\":0"
+            ),
             ("GET /v1/keys?database=3&order=name", null, 200, """["k","s"]"""),
             ("PUT /v1/keys/k?database=16", "v", 400, "0 to 15"),
             ("PUT /v1/keys/k?database=", "v", 400, "0 to 15"),

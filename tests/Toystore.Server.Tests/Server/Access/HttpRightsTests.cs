@@ -283,10 +283,7 @@ public sealed class HttpRightsTests
     [Theory]
     [InlineData(false, 401)]
     [InlineData(true, 200)]
-    public async Task A_hosted_endpoint_requires_a_login_once_there_is_a_user_unless_it_trusts_clients(
-        bool trusts,
-        int status
-    )
+    public async Task A_hosted_endpoint_requires_a_login_once_there_is_a_user_unless_it_trusts_clients(bool trusts, int status)
     {
         await using var server = await GuardedServer.StartAsync();
         var builder = WebApplication.CreateSlimBuilder();

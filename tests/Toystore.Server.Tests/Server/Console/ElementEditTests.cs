@@ -29,7 +29,13 @@ public sealed class ElementEditTests : IAsyncLifetime
     [InlineData("RPUSH x x x", "LPUSH x", true, "LRANGE 0 -1", "[x, x, 9, x]")]
     [InlineData("RPUSH x x x", "LSET 1 y", false, "LRANGE 0 -1", "[x, y, x]")]
     [InlineData("RPUSH x x x x", "LPOP 2", false, "LRANGE 0 -1", "[x, x]")]
-    public async Task An_edit_is_saved_only_if_its_element_is_unchanged(string create, string meanwhile, bool isSaved, string read, string result)
+    public async Task An_edit_is_saved_only_if_its_element_is_unchanged(
+        string create,
+        string meanwhile,
+        bool isSaved,
+        string read,
+        string result
+    )
     {
         await RunAsync(create);
         var shown = Assert.IsType<ElementReadOutcome.Page>(await _node.Store.GetElementsAsync(_key, null, Cancel));
@@ -64,7 +70,12 @@ public sealed class ElementEditTests : IAsyncLifetime
     [Fact]
     public void Any_bytes_survive_the_editor_even_if_they_begin_like_a_key_of_another_database()
     {
-        byte[] value = [.. _key.Span, .. Enumerable.Range(0, 70_000).Select(static each => (byte)each), .. Encoding.UTF8.GetBytes("é\ufffd\\x41")];
+        byte[] value =
+        [
+            .. _key.Span,
+            .. Enumerable.Range(0, 70_000).Select(static each => (byte)each),
+            .. Encoding.UTF8.GetBytes("é\ufffd\\x41"),
+        ];
         Assert.True(KeyName.TryReadBytes(KeyName.OfBytes(value), out var typed));
         Assert.Equal(value, typed);
     }

@@ -19,7 +19,13 @@ public sealed class ElementSearchTests
     public async Task The_pages_have_each_match_once(string text, int secondsPerBatch)
     {
         var numbers = Enumerable.Range(1000, 2500).ToList();
-        await _store.AddElementsAsync("k", CollectionType.Hash, numbers.ConvertAll(static n => CollectionElement.Field($"f{n}", $"café {n}")), null, Cancel);
+        await _store.AddElementsAsync(
+            "k",
+            CollectionType.Hash,
+            numbers.ConvertAll(static n => CollectionElement.Field($"f{n}", $"café {n}")),
+            null,
+            Cancel
+        );
         _time.AutoAdvanceAmount = TimeSpan.FromSeconds(secondsPerBatch);
         var pages = new List<ElementReadOutcome.Page>();
         do
@@ -38,11 +44,19 @@ public sealed class ElementSearchTests
     [Fact]
     public async Task A_list_is_searched_by_the_bytes_of_its_items_and_not_by_their_positions()
     {
-        await _store.AddElementsAsync("k", CollectionType.List, [new(default, new byte[] { 1, 0xff }), new(default, new byte[] { 0xfe })], null, Cancel);
+        await _store.AddElementsAsync(
+            "k",
+            CollectionType.List,
+            [new(default, new byte[] { 1, 0xff }), new(default, new byte[] { 0xfe })],
+            null,
+            Cancel
+        );
         var item = Assert.Single((await SearchAsync([0xff])).Elements);
         Assert.Empty((await SearchAsync(item.Name.ToArray())).Elements);
     }
 
     private async Task<ElementReadOutcome.Page> SearchAsync(byte[] wanted, string? after = null) =>
-        Assert.IsType<ElementReadOutcome.Page>(await new ElementSearch(wanted, _time).ReadAsync(_store, "k", new() { Limit = 50, After = after }, Cancel));
+        Assert.IsType<ElementReadOutcome.Page>(
+            await new ElementSearch(wanted, _time).ReadAsync(_store, "k", new() { Limit = 50, After = after }, Cancel)
+        );
 }

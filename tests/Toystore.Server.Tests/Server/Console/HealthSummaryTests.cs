@@ -9,10 +9,17 @@ public sealed class HealthSummaryTests
     [Fact]
     public void A_problem_is_shown_with_its_remedy_and_its_page()
     {
-        ClusterProblem[] problems = [new(ClusterProblem.ClockSkew, ["n2"], "Ahead.", "Fix NTP."), new(ClusterProblem.OverdueBackup, [], "Old.", "Back up.")];
+        ClusterProblem[] problems =
+        [
+            new(ClusterProblem.ClockSkew, ["n2"], "Ahead.", "Fix NTP."),
+            new(ClusterProblem.OverdueBackup, [], "Old.", "Back up."),
+        ];
         var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")) with { Problems = problems }, Settled);
         Assert.Equal(Weight.Warning, summary.Weight);
-        Assert.Equal([new(Weight.Warning, "Ahead. Fix NTP.", "nodes/n2"), new(Weight.Warning, "Old. Back up.", "backups")], summary.Findings);
+        Assert.Equal(
+            [new(Weight.Warning, "Ahead. Fix NTP.", "nodes/n2"), new(Weight.Warning, "Old. Back up.", "backups")],
+            summary.Findings
+        );
     }
 
     [Fact]

@@ -64,7 +64,12 @@ public sealed class ClockTrustTests
     [InlineData(true, Distrusted, -60, 60)]
     [InlineData(true, Distrusted, -60)]
     [InlineData(false, Distrusted, 0)]
-    public void A_confirmed_time_is_kept_unless_a_majority_has_jumped(bool isConfirmed, ClockState state, int correction, params int[] samples)
+    public void A_confirmed_time_is_kept_unless_a_majority_has_jumped(
+        bool isConfirmed,
+        ClockState state,
+        int correction,
+        params int[] samples
+    )
     {
         var trust = (isConfirmed ? Confirmed : New).AfterStep(Seconds(60), 3).After(Exact(samples), 3);
         Assert.Equal((state, Seconds(correction), TimeSpan.Zero), (trust.State, trust.Correction, trust.Dispute));
@@ -100,5 +105,6 @@ public sealed class ClockTrustTests
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
 
-    private static ClockSample[] Exact(params int[] samples) => [.. samples.Select(static ahead => new ClockSample(Seconds(ahead), Seconds(ahead)))];
+    private static ClockSample[] Exact(params int[] samples) =>
+        [.. samples.Select(static ahead => new ClockSample(Seconds(ahead), Seconds(ahead)))];
 }

@@ -30,12 +30,7 @@ public sealed class PausedMemberTests
     [InlineData(2, 5, 20, false)]
     [InlineData(3, 10, 4, true)]
     [InlineData(4, 3, 20, false)]
-    public void A_resumed_member_refutes_its_death_and_declares_nobody_dead(
-        ulong seed,
-        int members,
-        int alpha,
-        bool dies
-    )
+    public void A_resumed_member_refutes_its_death_and_declares_nobody_dead(ulong seed, int members, int alpha, bool dies)
     {
         var world = Settled(seed, members, SwimOptions.Lan with { SuspicionFactor = alpha });
         var paused = world.Members[1];

@@ -51,8 +51,13 @@ public sealed class StandingTests
     [InlineData(MemberState.Dead, 1, MemberState.Alive, 2, false)]
     [InlineData(MemberState.Alive, 2, MemberState.Dead, 1, true)]
     [InlineData(MemberState.Alive, 1, MemberState.Dead, 1, false)]
-    public void Incarnation_and_state_decide_which_standing_overrides(MemberState said, ulong saidOf, MemberState held, ulong heldOf, bool overrides) =>
-        Assert.Equal(overrides, new Standing(new Incarnation(saidOf), said).Overrides(new Standing(new Incarnation(heldOf), held)));
+    public void Incarnation_and_state_decide_which_standing_overrides(
+        MemberState said,
+        ulong saidOf,
+        MemberState held,
+        ulong heldOf,
+        bool overrides
+    ) => Assert.Equal(overrides, new Standing(new Incarnation(saidOf), said).Overrides(new Standing(new Incarnation(heldOf), held)));
 
     [Fact]
     public void Two_members_that_heard_the_same_in_any_order_hold_the_same() =>

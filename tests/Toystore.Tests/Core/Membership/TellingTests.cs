@@ -12,7 +12,8 @@ public sealed class TellingTests
     [InlineData(99, 8)]
     [InlineData(100, 12)]
     [InlineData(1000, 16)]
-    public void The_retransmit_limit_grows_with_the_cluster(int members, int times) => Assert.Equal(times, SwimOptions.Lan.TellMax(members));
+    public void The_retransmit_limit_grows_with_the_cluster(int members, int times) =>
+        Assert.Equal(times, SwimOptions.Lan.TellMax(members));
 
     [Fact]
     public void A_rumour_stops_at_its_retransmit_limit()

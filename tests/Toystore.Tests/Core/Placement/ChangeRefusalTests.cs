@@ -46,7 +46,8 @@ public sealed class ChangeRefusalTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void An_impossible_change_is_refused_with_its_reason(TopologyChange change, string reason) => Assert.Equal(reason, Four.Refusal(change));
+    public void An_impossible_change_is_refused_with_its_reason(TopologyChange change, string reason) =>
+        Assert.Equal(reason, Four.Refusal(change));
 
     [Fact]
     public void A_refusal_lists_all_its_reasons() =>

@@ -76,7 +76,13 @@ public sealed class ReadQuorumTests
     [InlineData(5, 3, "0=a 1#a 2? 3! 4#a", ReadState.Agreed, "a")]
     [InlineData(5, 3, "0=c 1#c 2=a 3=b 4!", ReadState.NeedsContainers, "cb")]
     [InlineData(5, 3, "0=c 1=c 2=a 3=b 4?d", ReadState.NeedsRepair, "cb")]
-    public void The_state_of_a_read_does_not_depend_on_the_order_of_answers(int owners, int needed, string script, ReadState state, string merged)
+    public void The_state_of_a_read_does_not_depend_on_the_order_of_answers(
+        int owners,
+        int needed,
+        string script,
+        ReadState state,
+        string merged
+    )
     {
         foreach (var order in Orders(script.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
         {

@@ -18,7 +18,8 @@ public sealed class CollectionRuleTests
     [InlineData(BrokenCollection.Rule6LastHeadWins)]
     [InlineData(BrokenCollection.Rule7PurgesAboveTheFloor)]
     [InlineData(BrokenCollection.Rule7NeverPurges)]
-    public void Leaving_out_a_rule_causes_a_violation(BrokenCollection broken) => Assert.NotNull(Violations(broken, 2_000).FirstOrDefault());
+    public void Leaving_out_a_rule_causes_a_violation(BrokenCollection broken) =>
+        Assert.NotNull(Violations(broken, 2_000).FirstOrDefault());
 
     [Theory]
     [InlineData("read after a delete", "0 add x, part 2, 0 del, heal, 2 read", "")]

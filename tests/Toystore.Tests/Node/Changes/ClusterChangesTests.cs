@@ -74,7 +74,8 @@ public sealed class ClusterChangesTests
     [InlineData("weight", "n2", "Give a weight")]
     [InlineData("paint", "n2", "\"paint\" is not a change")]
     [InlineData("cancel", null, "can only be planned")]
-    public void An_impossible_change_is_refused_with_the_reason(string what, string? node, string reason) => Run(3, async (world, changes, _) =>
+    public void An_impossible_change_is_refused_with_the_reason(string what, string? node, string reason) =>
+        Run(3, async (world, changes, _) =>
         {
             var before = world[0].Agreement.Epoch;
             var report = await changes.ChangeAsync(new ChangeOrder([new(what, node)]));

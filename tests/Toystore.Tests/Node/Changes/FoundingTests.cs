@@ -199,8 +199,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void Unchanged_options_do_not_undo_later_changes() =>
-        AgreementWorld.RunFounded(3, async world =>
+    public void Unchanged_options_do_not_undo_later_changes() => AgreementWorld.RunFounded(3, async world =>
         {
             var options = AgreementWorld.Options(3);
             options.R = 1;

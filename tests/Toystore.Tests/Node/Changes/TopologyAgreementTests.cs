@@ -130,8 +130,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void An_emptied_disk_uses_no_topology_until_a_majority_decides_a_new_one() =>
-        AgreementWorld.RunFounded(3, async world =>
+    public void An_emptied_disk_uses_no_topology_until_a_majority_decides_a_new_one() => AgreementWorld.RunFounded(3, async world =>
         {
             world.Crash(2);
             world.Cut(1, 2);

@@ -14,7 +14,11 @@ public sealed class MetMembersTests
     [InlineData(true, 10, 0xA_0000_0001UL, 0xB_0000_0002UL)]
     [InlineData(true, 20, 0xA_0000_0001UL, 0xB_0000_0002UL, 0xB_0000_0003UL)]
     [InlineData(true, 20, 0xA_0000_0001UL, 0xB_0000_0002UL, 0xA_0000_0003UL)]
-    public async Task A_restart_on_the_same_disk_is_distinguished_from_one_on_a_new_disk(bool hadOtherDisk, ulong tide, params ulong[] lives)
+    public async Task A_restart_on_the_same_disk_is_distinguished_from_one_on_a_new_disk(
+        bool hadOtherDisk,
+        ulong tide,
+        params ulong[] lives
+    )
     {
         await using var store = new MemoryStore();
         var memory = default(DiskMemory);

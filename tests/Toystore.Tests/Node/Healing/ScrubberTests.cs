@@ -41,8 +41,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void Keys_in_a_damaged_block_are_listed_and_restored_by_the_other_owners() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Keys_in_a_damaged_block_are_listed_and_restored_by_the_other_owners() => TestCluster.Run(Shape, async cluster =>
         {
             var keys = Enumerable.Range(0, 600).Select(i => (Key)$"{{one slot}}{i}").ToList(); // more than another owner names at once
             foreach (var key in keys)

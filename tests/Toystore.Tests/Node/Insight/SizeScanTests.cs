@@ -13,10 +13,18 @@ public sealed class SizeScanTests
     private static readonly ClusterShape Shape = new(Members: 5) { Level = ClusterLevel.Newest };
 
     [Fact]
-    public void Live_keys_are_counted_once_by_prefix_type_and_database() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Live_keys_are_counted_once_by_prefix_type_and_database() => TestCluster.Run(Shape, async cluster =>
         {
-            string[] requests = ["SET a:x:1 v", "SET a:x:2 v", "HSET a:y/1 f v", "SET bare v", "SET a:gone v", "DEL a:gone", "SET a:old v PX 5"];
+            string[] requests =
+            [
+                "SET a:x:1 v",
+                "SET a:x:2 v",
+                "HSET a:y/1 f v",
+                "SET bare v",
+                "SET a:gone v",
+                "DEL a:gone",
+                "SET a:old v PX 5",
+            ];
             foreach (var request in requests)
             {
                 await cluster.AskAsync(0, request);
@@ -26,15 +34,17 @@ public sealed class SizeScanTests
             await cluster.PassAsync(100);
             var report = await ScanAsync(cluster);
             Assert.Equal((5, Slot.Count, true), (report.Keys, report.SlotsScanned, report.Done));
-            Assert.Equal("b:=1 a:=3 =1; string=4 hash=1; 3=1 0=4", $"{Text(report.Prefixes)}; {Text(report.Types)}; {Text(report.Databases)}");
+            Assert.Equal(
+                "b:=1 a:=3 =1; string=4 hash=1; 3=1 0=4",
+                $"{Text(report.Prefixes)}; {Text(report.Types)}; {Text(report.Databases)}"
+            );
             Assert.Equal((3, @"b:\xff"), (report.Largest[0].Database, report.Largest[0].Key));
             Assert.InRange(report.Largest[0].Bytes, 100_000, 100_200);
             Assert.Equal("a:x:=2 a:y/=1", Text((await ScanAsync(cluster, "a:")).Prefixes.OrderBy(static group => group.Name)));
         });
 
     [Fact]
-    public void Another_owner_finishes_a_collection_without_loading_it() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Another_owner_finishes_a_collection_without_loading_it() => TestCluster.Run(Shape, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners is [1, 2, ..]);
             await cluster.AskAsync(0, $"RPUSH {key} {string.Join(' ', Enumerable.Range(0, 5000))}");
@@ -54,8 +64,7 @@ public sealed class SizeScanTests
         });
 
     [Fact]
-    public void Slots_without_a_reachable_owner_are_reported() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Slots_without_a_reachable_owner_are_reported() => TestCluster.Run(Shape, async cluster =>
         {
             cluster.Isolate(0);
             var own = cluster.Nodes[0].Engine.Snapshot.Ring.SlotsOf(cluster.Nodes[0].Id).Length;
@@ -111,5 +120,6 @@ public sealed class SizeScanTests
         return last!;
     }
 
-    private static string Text(IEnumerable<SizeGroup> groups) => string.Join(' ', groups.Select(static group => $"{group.Name}={group.Keys}"));
+    private static string Text(IEnumerable<SizeGroup> groups) =>
+        string.Join(' ', groups.Select(static group => $"{group.Name}={group.Keys}"));
 }

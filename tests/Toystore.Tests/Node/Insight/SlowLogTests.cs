@@ -22,8 +22,7 @@ public sealed class SlowLogTests
         };
 
     [Fact]
-    public void A_slow_link_to_the_leader_counts_as_leader() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void A_slow_link_to_the_leader_counts_as_leader() => TestCluster.Run(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
             cluster.Link(0, 1).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.RunJobs ? 100 : 0);
@@ -34,8 +33,7 @@ public sealed class SlowLogTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Slow_disks_count_as_disk(bool isPlain) =>
-        TestCluster.RunBothWays(Shape, async cluster =>
+    public void Slow_disks_count_as_disk(bool isPlain) => TestCluster.RunBothWays(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
             key = isPlain ? "plain" : key;
@@ -50,8 +48,7 @@ public sealed class SlowLogTests
     [Theory]
     [InlineData(100)]
     [InlineData(3000)]
-    public void Loading_a_collection_counts_as_load_over_all_attempts(int milliseconds) =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Loading_a_collection_counts_as_load_over_all_attempts(int milliseconds) => TestCluster.Run(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
             await cluster.AskAsync(0, $"SADD {key} {string.Join(' ', Enumerable.Range(0, 600))}");
@@ -65,8 +62,7 @@ public sealed class SlowLogTests
         });
 
     [Fact]
-    public void Members_that_are_down_or_older_are_named() =>
-        TestCluster.Run(Shape, async cluster =>
+    public void Members_that_are_down_or_older_are_named() => TestCluster.Run(Shape, async cluster =>
         {
             cluster.Crash(2);
             var insight = cluster.Nodes[0].Engine.Insight;

@@ -38,7 +38,10 @@ public sealed class WrongClockTests
             Assert.Equal("n1", await LeaderAsync(cluster, key));
             await cluster.PassAsync(20_000);
             Assert.Equal("OK", await TakeAsync(cluster, 0, key));
-            Assert.Equal([2800, 2801], cluster.Nodes[0].Log.Collector.GetSnapshot().Select(static log => log.Id.Id).Where(static id => id / 100 == 28));
+            Assert.Equal(
+                [2800, 2801],
+                cluster.Nodes[0].Log.Collector.GetSnapshot().Select(static log => log.Id.Id).Where(static id => id / 100 == 28)
+            );
         });
 
     [Theory]
@@ -57,8 +60,7 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void A_round_that_began_before_the_first_greeting_does_not_use_the_wrong_time() =>
-        Run(Three, async (cluster, key) =>
+    public void A_round_that_began_before_the_first_greeting_does_not_use_the_wrong_time() => Run(Three, async (cluster, key) =>
         {
             await cluster.StopAsync(0);
             SetClock(cluster, 60, 0);
@@ -70,8 +72,7 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void A_write_through_a_node_that_is_ahead_does_not_hide_later_writes() =>
-        Run(Three, async (cluster, _) =>
+    public void A_write_through_a_node_that_is_ahead_does_not_hide_later_writes() => Run(Three, async (cluster, _) =>
         {
             SetClock(cluster, 3600, 0);
             await NoticeAsync(cluster);
@@ -84,8 +85,7 @@ public sealed class WrongClockTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Clocks_that_step_together_are_followed(int members) =>
-        Run(Three with { Members = members }, async (cluster, key) =>
+    public void Clocks_that_step_together_are_followed(int members) => Run(Three with { Members = members }, async (cluster, key) =>
         {
             SetClock(cluster, 60, [.. Enumerable.Range(0, members)]);
             await NoticeAsync(cluster);
@@ -106,8 +106,7 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void A_minority_whose_clocks_jump_keeps_its_time_and_stays_writable() =>
-        Run(Three with { Members = 5 }, async (cluster, _) =>
+    public void A_minority_whose_clocks_jump_keeps_its_time_and_stays_writable() => Run(Three with { Members = 5 }, async (cluster, _) =>
         {
             var set = cluster.KeyWhere(static owners => owners[0] == 0 && !owners.Contains(1), "set");
             cluster.Part(0, 1);
@@ -120,14 +119,17 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void Requests_are_refused_until_the_members_have_answered() =>
-        Run(Three, async (cluster, key) =>
+    public void Requests_are_refused_until_the_members_have_answered() => Run(Three, async (cluster, key) =>
         {
             cluster.Link(0, 1).Delay = cluster.Link(0, 2).Delay = static () => TimeSpan.FromMilliseconds(200);
             SetClock(cluster, 60, 0);
             await NoticeAsync(cluster);
             Assert.Equal("TRYAGAIN", await TakeAsync(cluster, 0, key));
-            Assert.Contains("clock", Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync(key)).Detail, StringComparison.Ordinal);
+            Assert.Contains(
+                "clock",
+                Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync(key)).Detail,
+                StringComparison.Ordinal
+            );
             Assert.IsType<WriteOutcome.NotDone>(await cluster[0].DeleteAsync(key));
             await cluster.PassAsync(400);
             Assert.Equal("mine", await cluster.ReadAsync(0, key));
@@ -155,12 +157,13 @@ public sealed class WrongClockTests
             cluster.Link(0, 1).DelayOf = cluster.Link(0, 2).DelayOf = _ => TimeSpan.FromMilliseconds(milliseconds);
             await cluster.PassAsync(40_000);
             Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.HowAreYou);
-            Assert.All(cluster.Nodes, static node => Assert.Equal((ClockState.Trusted, 0), (node.Engine.Clock.State, node.Engine.Clock.Shifts)));
+            Assert.All(cluster.Nodes, static node =>
+                Assert.Equal((ClockState.Trusted, 0), (node.Engine.Clock.State, node.Engine.Clock.Shifts))
+            );
         });
 
     [Fact]
-    public void One_right_clock_keeps_the_floors_from_following_a_majority_that_is_ahead() =>
-        Run(Regular, async (cluster, key) =>
+    public void One_right_clock_keeps_the_floors_from_following_a_majority_that_is_ahead() => Run(Regular, async (cluster, key) =>
         {
             SetClock(cluster, 86_400, 1, 2);
             await cluster.PassAsync(300_000);
@@ -168,12 +171,13 @@ public sealed class WrongClockTests
             await cluster.PutAsync(0, "written ahead", "v");
             SetClock(cluster, 0, 1, 2);
             await cluster.PassAsync(900_000);
-            Assert.All(cluster.Nodes, node => Assert.True(node.Engine.Floors[Slot.Of(key)].Physical <= UnixTime.From(cluster.Time.GetUtcNow())));
+            Assert.All(cluster.Nodes, node =>
+                Assert.True(node.Engine.Floors[Slot.Of(key)].Physical <= UnixTime.From(cluster.Time.GetUtcNow()))
+            );
         });
 
     [Fact]
-    public void A_new_process_in_doubt_refuses_requests_while_no_member_reports_its_clock() =>
-        Run(Three, async (cluster, key) =>
+    public void A_new_process_in_doubt_refuses_requests_while_no_member_reports_its_clock() => Run(Three, async (cluster, key) =>
         {
             await cluster.StopAsync(0);
             SetClock(cluster, 60, 0);
@@ -190,8 +194,7 @@ public sealed class WrongClockTests
         });
 
     [Fact]
-    public void Updates_go_on_while_every_owner_has_a_wrong_clock() =>
-        Run(Three with { Members = 2 }, async (cluster, key) =>
+    public void Updates_go_on_while_every_owner_has_a_wrong_clock() => Run(Three with { Members = 2 }, async (cluster, key) =>
         {
             SetClock(cluster, 60, 0);
             SetClock(cluster, 120, 1);
@@ -199,8 +202,7 @@ public sealed class WrongClockTests
             Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync("count", new Update.Add(1)));
         });
 
-    private static void Run(ClusterShape shape, Func<TestCluster, Key, Task> scenario) =>
-        TestCluster.Run(shape, async cluster =>
+    private static void Run(ClusterShape shape, Func<TestCluster, Key, Task> scenario) => TestCluster.Run(shape, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == 0);
             await cluster.PassAsync(3000);
@@ -210,7 +212,8 @@ public sealed class WrongClockTests
 
     private static Task<string> TakeAsync(TestCluster cluster, int node, Key key) => cluster.AskAsync(node, $"set {key} mine nx ex 30");
 
-    private static async Task<string?> LeaderAsync(TestCluster cluster, Key key) => (await cluster.Nodes[^1].Engine.View.PlacementAsync(key)).Leader;
+    private static async Task<string?> LeaderAsync(TestCluster cluster, Key key) =>
+        (await cluster.Nodes[^1].Engine.View.PlacementAsync(key)).Leader;
 
     private static void SetClock(TestCluster cluster, int seconds, params int[] nodes) =>
         Array.ForEach(nodes, node => cluster.Nodes[node].Clock.Ahead = TimeSpan.FromSeconds(seconds));

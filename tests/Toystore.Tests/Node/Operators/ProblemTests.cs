@@ -35,8 +35,7 @@ public sealed class ProblemTests
     [Theory]
     [InlineData(60, "n3 is 60 s ahead")]
     [InlineData(-7200, "n3 is 2 hours behind")]
-    public void A_wrong_clock_makes_the_cluster_unhealthy(int seconds, string text) =>
-        TestCluster.Run(Three, async cluster =>
+    public void A_wrong_clock_makes_the_cluster_unhealthy(int seconds, string text) => TestCluster.Run(Three, async cluster =>
         {
             cluster.Nodes[2].Clock.Ahead = TimeSpan.FromSeconds(seconds);
             await cluster.PassAsync(11_000);
@@ -59,8 +58,7 @@ public sealed class ProblemTests
         });
 
     [Fact]
-    public void A_floor_stalls_while_a_member_is_away() =>
-        TestCluster.Run(Three, async cluster =>
+    public void A_floor_stalls_while_a_member_is_away() => TestCluster.Run(Three, async cluster =>
         {
             await cluster.PassAsync(3 * Minute);
             await cluster.StopAsync(2);
@@ -168,7 +166,8 @@ public sealed class ProblemTests
         });
     }
 
-    internal static async Task AssertNoneAsync(TestCluster cluster) => Assert.Null((await cluster.Nodes[0].Engine.View.StatusAsync()).Problems);
+    internal static async Task AssertNoneAsync(TestCluster cluster) =>
+        Assert.Null((await cluster.Nodes[0].Engine.View.StatusAsync()).Problems);
 
     internal static async Task<ClusterStatus> AssertOneAsync(TestCluster cluster, string kind, string summary, string remedy)
     {

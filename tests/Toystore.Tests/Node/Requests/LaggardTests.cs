@@ -10,8 +10,7 @@ public sealed class LaggardTests
     private static readonly Key K = "key";
 
     [Fact]
-    public void An_owner_with_undelivered_hints_is_read_last() =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+    public void An_owner_with_undelivered_hints_is_read_last() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             var (reader, away) = (cluster.OwnersOf(K)[0], cluster.OwnersOf(K)[2]);
             cluster.Crash(away);

@@ -373,8 +373,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void A_removed_member_gets_no_requests_and_no_hints() =>
-        TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
+    public void A_removed_member_gets_no_requests_and_no_hints() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             var left = cluster.OwnersOf(key).Where(owner => owner != 4).ToArray();

@@ -295,8 +295,7 @@ public sealed class SharedBatchTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Writes_are_not_batched_while_a_required_owner_is_not_up(bool isDown) =>
-        TestCluster.Run(new ClusterShape(W: 3), cluster =>
+    public void Writes_are_not_batched_while_a_required_owner_is_not_up(bool isDown) => TestCluster.Run(new ClusterShape(W: 3), cluster =>
         {
             cluster.Link(0, 2).Believed = isDown ? PeerState.Refusing : PeerState.Suspect;
             var details = new WriteDetails(null, default, Coverage.Seen); // so that no owner has to be asked first

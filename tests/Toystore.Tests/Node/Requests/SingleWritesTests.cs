@@ -132,7 +132,10 @@ public sealed class SingleWritesTests
     [InlineData(30, 1)]
     [InlineData(10, 2)]
     [Integration]
-    public async Task Writes_of_one_loop_iteration_reach_the_store_together_unless_their_timeouts_or_kinds_differ(int secondsOfLast, int batches)
+    public async Task Writes_of_one_loop_iteration_reach_the_store_together_unless_their_timeouts_or_kinds_differ(
+        int secondsOfLast,
+        int batches
+    )
     {
         var (store, cancel) = (new FaultyStore(new MemoryStore()), TestContext.Current.CancellationToken);
         var options = new ToystoreOptions

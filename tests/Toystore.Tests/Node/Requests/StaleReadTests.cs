@@ -20,7 +20,8 @@ public sealed class StaleReadTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void One_owner_answers_through_every_node_of_its_side_and_the_answer_is_marked_stale(int owner) => TestCluster.Run(Five, async cluster =>
+    public void One_owner_answers_through_every_node_of_its_side_and_the_answer_is_marked_stale(int owner) =>
+        TestCluster.Run(Five, async cluster =>
         {
             foreach (var node in await FillAndCutAsync(cluster, owner))
             {

@@ -56,8 +56,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_write_is_not_done_if_no_owner_can_read_the_record() =>
-        TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
+    public void A_write_is_not_done_if_no_owner_can_read_the_record() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -90,8 +89,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void With_two_members_one_copy_is_enough_to_repair_a_record() =>
-        TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
+    public void With_two_members_one_copy_is_enough_to_repair_a_record() => TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             await cluster.Nodes[0].Store.CorruptAsync("k");

@@ -134,7 +134,8 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_write_is_refused_with_the_reason_when_all_disks_are_full() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+    public void A_write_is_refused_with_the_reason_when_all_disks_are_full() =>
+        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {

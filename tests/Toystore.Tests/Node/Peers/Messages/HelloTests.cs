@@ -25,7 +25,8 @@ public sealed class HelloTests
     }
 
     [Fact]
-    public void Nodes_without_a_common_version_refuse_each_other() => Says(Theirs with { VersionMin = 3, VersionMax = 4 }, "versions 3 to 4");
+    public void Nodes_without_a_common_version_refuse_each_other() =>
+        Says(Theirs with { VersionMin = 3, VersionMax = 4 }, "versions 3 to 4");
 
     [Fact]
     public void A_node_of_another_cluster_is_refused() =>
@@ -35,7 +36,8 @@ public sealed class HelloTests
     public void A_node_that_is_no_member_may_greet_as_a_guest() => Assert.Null(Hello.Problem(Mine, Theirs with { Node = new NodeId(3) }));
 
     [Fact]
-    public void A_hello_meant_for_another_node_is_refused() => Says(Theirs with { Expected = new NodeId(4) }, "n2 expected n4 and found n1");
+    public void A_hello_meant_for_another_node_is_refused() =>
+        Says(Theirs with { Expected = new NodeId(4) }, "n2 expected n4 and found n1");
 
     [Fact]
     public void An_answer_from_an_unexpected_node_is_refused() =>
