@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
-
 namespace Toystore.Tests.Abstractions;
 
 /// <summary>The clock and the injected faults of <see cref="InMemoryToystore"/> apply to commands, scripts and transactions.</summary>
