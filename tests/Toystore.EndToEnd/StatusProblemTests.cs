@@ -42,6 +42,12 @@ public sealed class StatusProblemTests : RealProcessTests
         Assert.Contains("The clock of n1 is 60 minutes ahead.", status.Output, StringComparison.Ordinal);
         Assert.Contains("Remedy: Fix NTP", status.Output, StringComparison.Ordinal);
 
+        await using var browser = await Console.Browser.StartAsync();
+        var visit = await browser.OpenAsync(cluster[2], "");
+        await visit.SeesAsync("The clock of n1 is 60 minutes ahead.");
+        await visit.SeesAsync("Fix NTP");
+        await visit.FitsATelephoneAsync("problems");
+
         SetClock("+0");
         await RealCluster.UntilStatusAsync(cluster[2], "all is well", static now => now is { Healthy: true, Problems: null }, Cancel);
     }
