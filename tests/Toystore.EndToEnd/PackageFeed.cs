@@ -118,7 +118,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
             directory: _root,
             environment: [new("NUGET_PACKAGES", Path.Combine(_root, "packages")), Dotnet.ForBuilds]
         );
-        (await command.EndAsync(TestContext.Current.CancellationToken)).Expect(0);
+        (await command.EndAsync(TestContext.Current.CancellationToken, TimeSpan.FromMinutes(10))).Expect(0); // trimming is slow
     }
 
     /// <summary>Starts the program of a README, in its own folder.</summary>
