@@ -56,6 +56,9 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which leaders run transactions that have conditions, and that roll back after an error.</summary>
     public const int OfRollbacks = 7;
 
+    /// <summary>The level from which a cluster may span regions.</summary>
+    public const int OfRegions = 7;
+
     /// <summary>The newest level that this release knows.</summary>
     public const int Newest = 7;
 

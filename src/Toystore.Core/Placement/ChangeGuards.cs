@@ -4,44 +4,61 @@ namespace Toystore.Core.Placement;
 internal static class ChangeGuards
 {
     /// <param name="last">The present topology.</param>
-    /// <param name="next">The members after the change.</param>
-    /// <param name="removed">The members that the change would remove.</param>
+    /// <param name="edit">The members and regions after the change.</param>
     /// <param name="consent">The risks that the operator has accepted.</param>
-    public static IEnumerable<string> Of(Topology last, Member[] next, HashSet<NodeId> removed, ChangeConsent consent)
+    public static IEnumerable<string> Of(Topology last, MemberEdit edit, ChangeConsent consent)
     {
+        var next = edit.Members;
         var problems = TopologyProblems.Of(last.ClusterId, next, last.Quorums, last.Policies.Rules.ToArray());
+        problems.AddRange(RegionProblems.Of(edit.Regions, next, last.Quorums, last.Level.Number));
         if (problems.Count > 0)
         {
             return problems;
         }
 
-        var (before, after) = (Present(last.Members.ToArray()), Present(next));
-        return after.Length == 0
+        var sites = SitesOf(last, edit);
+        return Present(next).Length == 0
             ? ["That would leave no member to own the data. To shut down a cluster, just stop its nodes."]
             :
             [
-                .. TooFew(last, before, after),
-                .. TooMany(last, removed),
-                .. Crowded(last, before, after, removed, consent),
-                .. Lost(last, removed, consent),
+                .. sites.SelectMany(TooFew),
+                .. TooMany(last, edit),
+                .. sites.SelectMany(site => Crowded(site, edit.Removed, consent)),
+                .. Lost(last, edit, consent),
             ];
+    }
+
+    private static Site[] SitesOf(Topology last, MemberEdit edit)
+    {
+        var (before, after) = (Present(last.Members.ToArray()), Present(edit.Members));
+        return edit.Regions.IsEmpty
+            ? [new Site("", last.Quorums.Copies, before, after)]
+            :
+            [
+                .. edit
+                    .Regions.All.Where(static region => !region.IsLeaving)
+                    .Select(region => new Site($" in {region.Name}", region.Copies, In(region, before), In(region, after))),
+            ];
+
+        static Member[] In(Region region, Member[] members) => Array.FindAll(members, member => member.Region == region.Name);
     }
 
     private static Member[] Present(Member[] members) => [.. members.Where(member => member.Phase == MemberPhase.Present)];
 
-    private static IEnumerable<string> TooFew(Topology last, Member[] before, Member[] after)
+    private static IEnumerable<string> TooFew(Site site)
     {
-        var wanted = last.Quorums.Copies;
+        var (where, wanted, before, after) = site;
         if (after.Length < wanted && after.Length < before.Length && before.Length >= wanted)
         {
             yield return FormattableString.Invariant(
-                $"That would leave {Counted(after.Length, "member")} for {wanted} copies of each key. Add a member first, or replace one with another in the same change."
+                $"That would leave {Counted(after.Length, "member")}{where} for {wanted} copies of each key. Add a member first, or replace one with another in the same change."
             );
         }
     }
 
-    private static IEnumerable<string> TooMany(Topology last, HashSet<NodeId> removed)
+    private static IEnumerable<string> TooMany(Topology last, MemberEdit edit)
     {
+        var removed = edit.Removed.Where(id => !edit.LostRegions.Contains(last.RegionOf(id) ?? "")).ToList();
         var members = last.Members.Length;
         if (removed.Count * 2 > members)
         {
@@ -54,17 +71,12 @@ internal static class ChangeGuards
     /// <summary>
     /// Finds copies that would share a zone although they need not now. Members that the change removes do not count as present now.
     /// </summary>
-    private static IEnumerable<string> Crowded(
-        Topology last,
-        Member[] before,
-        Member[] after,
-        HashSet<NodeId> removed,
-        ChangeConsent consent
-    )
+    private static IEnumerable<string> Crowded(Site site, HashSet<NodeId> removed, ChangeConsent consent)
     {
+        var (where, wanted, before, after) = site;
         Member[] left = [.. before.Where(member => !removed.Contains(member.Id))];
-        var copies = Math.Min(last.Quorums.Copies, after.Length);
-        if (consent.HasFlag(ChangeConsent.CrowdedZones) || left.Length < copies)
+        var copies = Math.Min(wanted, after.Length);
+        if (consent.HasFlag(ChangeConsent.CrowdedZones) || copies == 0 || left.Length < copies)
         {
             yield break;
         }
@@ -73,7 +85,7 @@ internal static class ChangeGuards
         if (will > was)
         {
             yield return FormattableString.Invariant(
-                $"Up to {will} of {copies} copies of a slot would be in one zone (now: {was}): {Counted(Zones(after), "zone")} would be left of {Zones(left)}. Add a member in another zone first, or pass --allow-crowded-zones."
+                $"Up to {will} of {copies} copies of a slot{where} would be in one zone (now: {was}): {Counted(Zones(after), "zone")} would be left of {Zones(left)}. Add a member in another zone first, or pass --allow-crowded-zones."
             );
         }
     }
@@ -87,14 +99,16 @@ internal static class ChangeGuards
     /// Finds slots that would lose too much. In each set of owners that includes a removed member, enough others must be left to have every
     /// acknowledged write, and to stop every read by nodes that have not heard of the change (docs/protocols/moves.md, rule 25).
     /// </summary>
-    private static IEnumerable<string> Lost(Topology last, HashSet<NodeId> removed, ChangeConsent consent)
+    private static IEnumerable<string> Lost(Topology last, MemberEdit edit, ChangeConsent consent)
     {
+        var removed = edit.Removed;
         if (removed.Count == 0)
         {
             yield break;
         }
 
         var placements = last.Placements;
+        var groups = Array.FindAll(last.Groups, group => !edit.LostRegions.Contains(group.Region ?? ""));
         var nodes = last.Owners.Nodes.ToArray();
         var isGone = new bool[nodes.Length];
         var isRemoved = new bool[nodes.Length];
@@ -109,29 +123,28 @@ internal static class ChangeGuards
             unfenced = 0;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
-            var (isAlone, isUncovered, isUnfenced) = (false, false, false);
-            Look(placements.Owners.Owners(slot));
-
             // A move in stage 1 to a removed member is called off, and then its new owners have promised nothing.
-            Look(placements.Stages[slot] == MoveStage.ReadNew ? placements.Gaining.Owners(slot) : []);
+            var isReadNew = placements.Stages[slot] == MoveStage.ReadNew;
+            var isAlone = LosesAll(placements.Owners.Owners(slot)) || (isReadNew && LosesAll(placements.Gaining.Owners(slot)));
+            var (isUncovered, isUnfenced) = (false, false);
+            foreach (var group in groups)
+            {
+                Look(group.Owners.Owners(slot));
+                Look(isReadNew ? group.Gaining.Owners(slot) : []);
+            }
+
             alone += isAlone ? 1 : 0;
             uncovered += isUncovered ? 1 : 0;
             unfenced += isUnfenced ? 1 : 0;
 
+            bool LosesAll(ReadOnlySpan<ushort> owners) => CountAmong(owners, isRemoved) > 0 && CountAmong(owners, isGone) == owners.Length;
+
             void Look(ReadOnlySpan<ushort> owners)
             {
-                int left = 0,
-                    lost = 0;
-                foreach (var owner in owners)
+                if (CountAmong(owners, isRemoved) > 0)
                 {
-                    left += isGone[owner] ? 0 : 1;
-                    lost += isRemoved[owner] ? 1 : 0;
-                }
-
-                if (lost > 0)
-                {
+                    var left = owners.Length - CountAmong(owners, isGone);
                     var quorums = last.Quorums.ForOwners(owners.Length);
-                    isAlone |= left == 0;
                     isUncovered |= left < quorums.Covering && !consent.HasFlag(ChangeConsent.LostWrites);
                     isUnfenced |= left < quorums.Fencing && !consent.HasFlag(ChangeConsent.StoppedForGood);
                 }
@@ -158,5 +171,19 @@ internal static class ChangeGuards
         }
     }
 
+    private static int CountAmong(ReadOnlySpan<ushort> owners, bool[] isCounted)
+    {
+        var count = 0;
+        foreach (var owner in owners)
+        {
+            count += isCounted[owner] ? 1 : 0;
+        }
+
+        return count;
+    }
+
     private static string Counted(int count, string what) => FormattableString.Invariant($"{count} {what}{(count == 1 ? "" : "s")}");
+
+    /// <summary>The members among which a number of copies is placed: a region, or a whole cluster without regions.</summary>
+    private sealed record Site(string Where, int Copies, Member[] Before, Member[] After);
 }

@@ -20,6 +20,9 @@ public sealed record Member(NodeId Id, Endpoint PeerEndpoint)
     /// </summary>
     public string Zone { get; init; } = ZoneDefault;
 
+    /// <summary>The name of the member's region, which it keeps for life; null in a cluster without regions.</summary>
+    public string? Region { get; init; }
+
     /// <summary>The member's share compared to others: a weight of 2 owns twice what a weight of 1 owns. 1 to 1000, default 1.</summary>
     public int Weight { get; init; } = 1;
 

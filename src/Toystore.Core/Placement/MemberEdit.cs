@@ -4,7 +4,7 @@ namespace Toystore.Core.Placement;
 /// The members of the next topology while it is made. Each change applies to the result of those before it. If one is impossible, the
 /// reason is recorded, and the others still apply.
 /// </summary>
-internal sealed class MemberEdit
+internal sealed partial class MemberEdit
 {
     private readonly Topology _last;
     private readonly SortedDictionary<NodeId, (Member Member, ulong Since)> _members = [];
@@ -17,6 +17,7 @@ internal sealed class MemberEdit
     public MemberEdit(Topology last, MemberExit exit)
     {
         (_last, _number, _exit, Policies) = (last, last.Epoch.Number + 1, exit, last.Policies);
+        Regions = last.Regions;
         foreach (var member in last.Members)
         {
             _members.Add(member.Id, (member, last.SinceOf(member.Id)));
@@ -95,6 +96,18 @@ internal sealed class MemberEdit
             case TopologyChange.SetPolicies(var rules):
                 SetPolicies(rules);
                 break;
+            case TopologyChange.AddRegion(var name, var isWitness):
+                AddRegion(new Region(name, isWitness));
+                break;
+            case TopologyChange.RemoveRegion(var name, var isLost):
+                RemoveRegion(name, isLost);
+                break;
+            case TopologyChange.SetVoters(var voting):
+                SetVoters(voting);
+                break;
+            case TopologyChange.SetLocal(var prefix, var isLocal):
+                SetLocal(prefix, isLocal);
+                break;
             default:
                 throw new InvariantException($"an unknown change: {change}");
         }
@@ -146,8 +159,8 @@ internal sealed class MemberEdit
             return;
         }
 
+        _former.Add(node, new FormerMember(node, _number, _exit) { Region = _members[node].Member.Region });
         _members.Remove(node);
-        _former.Add(node, new FormerMember(node, _number, _exit));
         Removed.Add(node);
         (IsTouched, MovesSlots) = (true, true);
     }
@@ -164,6 +177,12 @@ internal sealed class MemberEdit
         if (Successors.TryGetValue(old, out var other) && other != successor.Id)
         {
             Reasons.Add($"{old} cannot be replaced by both {other} and {successor.Id}.");
+            return;
+        }
+
+        if (isThere && _members[old].Member.Region is { } region && region != successor.Region)
+        {
+            Reasons.Add($"{successor.Id} can replace {old} only in the same region. Start it with --region {region}.");
             return;
         }
 

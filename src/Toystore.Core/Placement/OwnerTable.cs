@@ -12,8 +12,10 @@ public sealed class OwnerTable
     private readonly NodeId[] _nodes;
     private readonly ushort[] _owners;
     private readonly int[] _starts;
+    private readonly byte[]? _nonVoters; // for each slot; null if all owners vote
 
-    private OwnerTable(NodeId[] nodes, ushort[] owners, int[] starts) => (_nodes, _owners, _starts) = (nodes, owners, starts);
+    private OwnerTable(NodeId[] nodes, ushort[] owners, int[] starts, byte[]? nonVoters = null) =>
+        (_nodes, _owners, _starts, _nonVoters) = (nodes, owners, starts, nonVoters);
 
     /// <summary>Every node that may own a slot, ascending; owners are indexes into this list.</summary>
     public ReadOnlySpan<NodeId> Nodes => _nodes;
@@ -28,6 +30,59 @@ public sealed class OwnerTable
     public bool Has(Slot slot) => _starts[slot.Index + 1] > _starts[slot.Index];
 
     internal ReadOnlySpan<ushort> Owners(int slot) => _owners.AsSpan(_starts[slot], _starts[slot + 1] - _starts[slot]);
+
+    /// <summary>Returns the owners of a slot that vote, which come first. Without regions, all do.</summary>
+    internal ReadOnlySpan<ushort> Voters(int slot) => Owners(slot)[..^NonVoters(slot)];
+
+    /// <summary>Returns the number of a slot's owners that do not vote.</summary>
+    internal int NonVoters(int slot) => _nonVoters?[slot] ?? 0;
+
+    /// <summary>Copies the owners of a slot that are among some nodes into a buffer, and returns them.</summary>
+    internal ReadOnlySpan<ushort> OwnersAmong(int slot, bool[] isChosen, Span<ushort> buffer)
+    {
+        var count = 0;
+        foreach (var owner in Owners(slot))
+        {
+            if (isChosen[owner])
+            {
+                buffer[count++] = owner;
+            }
+        }
+
+        return buffer[..count];
+    }
+
+    /// <summary>Returns the owners of a slot by their ids.</summary>
+    internal OwnerList ListOf(int slot)
+    {
+        var owners = Owners(slot);
+        var ids = owners.IsEmpty ? [] : new NodeId[owners.Length];
+        for (var i = 0; i < ids.Length; i++)
+        {
+            ids[i] = _nodes[owners[i]];
+        }
+
+        return new OwnerList(ids, NonVoters(slot));
+    }
+
+    /// <summary>Returns the table with a number of non-voters for each slot; null if a slot with owners would have no voter.</summary>
+    internal OwnerTable? WithNonVoters(byte[] nonVoters)
+    {
+        if (!nonVoters.ContainsAnyExcept((byte)0))
+        {
+            return this;
+        }
+
+        for (var slot = 0; slot < Slot.Count; slot++)
+        {
+            if (nonVoters[slot] > 0 && nonVoters[slot] >= Owners(slot).Length)
+            {
+                return null;
+            }
+        }
+
+        return new OwnerTable(_nodes, _owners, _starts, nonVoters);
+    }
 
     /// <summary>Returns a sparse table without any owners.</summary>
     internal static OwnerTable Nothing(NodeId[] nodes) => new(nodes, [], StartsOfNothing);
@@ -89,5 +144,29 @@ public sealed class OwnerTable
         }
 
         return true;
+    }
+
+    /// <summary>Collects the owners of all slots in order. A slot may have none.</summary>
+    internal sealed class Builder(NodeId[] nodes)
+    {
+        private readonly byte[] _counts = new byte[Slot.Count];
+        private readonly byte[] _nonVoters = new byte[Slot.Count];
+        private readonly List<ushort> _owners = [];
+        private int _slot;
+
+        public void Add(ReadOnlySpan<ushort> owners, int nonVoters = 0)
+        {
+            _counts[_slot] = (byte)owners.Length;
+            _nonVoters[_slot] = (byte)nonVoters;
+            _owners.AddRange(owners);
+            _slot++;
+        }
+
+        public OwnerTable Finish()
+        {
+            _ = TryCreate(nodes, _counts, [.. _owners], out var table, isSparse: true);
+            return table?.WithNonVoters(_nonVoters)
+                ?? throw new InvariantException("the owners of a slot are different nodes of the table");
+        }
     }
 }

@@ -16,9 +16,9 @@ internal sealed class PlacementDraft(Placements last)
         IsTouched = true;
         return _rows[slot] ??= new SlotRow
         {
-            Owners = Names(last.Owners, slot),
-            Gaining = Names(last.Gaining, slot),
-            Goal = Names(last.Goal, slot),
+            Owners = last.Owners.ListOf(slot),
+            Gaining = last.Gaining.ListOf(slot),
+            Goal = last.Goal.ListOf(slot),
             Stage = last.Stages[slot],
             Since = last.Tenures.Since[slot],
             Begun = last.Tenures.Begun(slot).ToArray(),
@@ -29,13 +29,13 @@ internal sealed class PlacementDraft(Placements last)
     public MoveStage StageOf(int slot) => _rows[slot]?.Stage ?? last.Stages[slot];
 
     /// <summary>Returns the owners of a slot, as rewritten so far.</summary>
-    public NodeId[] Owners(int slot) => _rows[slot]?.Owners ?? Names(last.Owners, slot);
+    public OwnerList Owners(int slot) => _rows[slot]?.Owners ?? last.Owners.ListOf(slot);
 
     /// <summary>Returns the owners that a slot moves to, as rewritten so far; empty if it does not move.</summary>
-    public NodeId[] Gaining(int slot) => _rows[slot]?.Gaining ?? Names(last.Gaining, slot);
+    public OwnerList Gaining(int slot) => _rows[slot]?.Gaining ?? last.Gaining.ListOf(slot);
 
     /// <summary>Returns the goal of a slot, as rewritten so far; empty if it has none.</summary>
-    public NodeId[] Goal(int slot) => _rows[slot]?.Goal ?? Names(last.Goal, slot);
+    public OwnerList Goal(int slot) => _rows[slot]?.Goal ?? last.Goal.ListOf(slot);
 
     /// <summary>Returns all nodes that own a slot in any stage, as rewritten so far.</summary>
     public HashSet<NodeId> Holders()
@@ -46,8 +46,8 @@ internal sealed class PlacementDraft(Placements last)
         {
             if (_rows[slot] is { } row)
             {
-                holders.UnionWith(row.Owners);
-                holders.UnionWith(row.Gaining);
+                holders.UnionWith(row.Owners.All);
+                holders.UnionWith(row.Gaining.All);
                 continue;
             }
 
@@ -96,48 +96,39 @@ internal sealed class PlacementDraft(Placements last)
             ?? throw new InvariantException("what steps make of placements are valid placements");
     }
 
-    private OwnerTable Finish(OwnerTable table, Func<SlotRow, NodeId[]> of, NodeId[] nodes)
+    private OwnerTable Finish(OwnerTable table, Func<SlotRow, OwnerList> of, NodeId[] nodes)
     {
         // A node that is in no row any more may be missing among the nodes. One that is still in a row then gets an index that no table
         // accepts.
         var places = Array.ConvertAll(table.Nodes.ToArray(), id => Place(nodes, id));
-        var counts = new byte[Slot.Count];
-        var owners = new List<ushort>(table.Copies);
+        var finished = new OwnerTable.Builder(nodes);
+        Span<ushort> buffer = stackalloc ushort[Quorums.CopiesMax];
         for (var slot = 0; slot < Slot.Count; slot++)
         {
-            var from = owners.Count;
+            var count = 0;
             if (_rows[slot] is { } row)
             {
-                owners.AddRange(of(row).Select(id => Place(nodes, id)));
+                foreach (var id in of(row).All)
+                {
+                    buffer[count++] = Place(nodes, id);
+                }
+
+                finished.Add(buffer[..count], of(row).NonVoters);
             }
             else
             {
                 foreach (var owner in table.Owners(slot))
                 {
-                    owners.Add(places[owner]);
+                    buffer[count++] = places[owner];
                 }
-            }
 
-            counts[slot] = (byte)(owners.Count - from);
+                finished.Add(buffer[..count], table.NonVoters(slot));
+            }
         }
 
-        return OwnerTable.TryCreate(nodes, counts, [.. owners], out var finished, isSparse: true)
-            ? finished!
-            : throw new InvariantException("whoever owns a slot is among the nodes");
+        return finished.Finish();
     }
 
     private static ushort Place(NodeId[] nodes, NodeId id) =>
         Array.BinarySearch(nodes, id) is >= 0 and var place ? (ushort)place : ushort.MaxValue;
-
-    private static NodeId[] Names(OwnerTable table, int slot)
-    {
-        var owners = table.Owners(slot);
-        var names = owners.IsEmpty ? [] : new NodeId[owners.Length];
-        for (var i = 0; i < names.Length; i++)
-        {
-            names[i] = table.Nodes[owners[i]];
-        }
-
-        return names;
-    }
 }

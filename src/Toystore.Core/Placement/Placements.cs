@@ -65,13 +65,13 @@ internal sealed class Placements
             ReadOnlySpan<ushort> present = owners.Owners(slot),
                 coming = gaining.Owners(slot),
                 wanted = goal.Owners(slot);
-            var heading = coming.IsEmpty ? present : coming;
+            var heading = coming.IsEmpty ? owners : gaining;
             if (
                 present.IsEmpty
                 || stages[slot] > MoveStage.ReadNew
                 || (stages[slot] == MoveStage.Settled) != coming.IsEmpty
-                || AreSame(present, coming)
-                || wanted.SequenceEqual(heading)
+                || (AreSame(present, coming) && AreSame(owners.Voters(slot), gaining.Voters(slot)))
+                || (wanted.SequenceEqual(heading.Owners(slot)) && goal.NonVoters(slot) == heading.NonVoters(slot))
             )
             {
                 return null;

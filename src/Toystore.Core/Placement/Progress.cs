@@ -1,3 +1,5 @@
+using Toystore.Core.Healing;
+
 namespace Toystore.Core.Placement;
 
 /// <summary>
@@ -29,7 +31,7 @@ internal sealed class Progress
         {
             switch (_last.Placements.Stages[slot])
             {
-                case MoveStage.ReadNew when IsFenced(slot):
+                case MoveStage.ReadNew when InEachChangingGroup(slot, IsFenced):
                     _draft.Write(slot).Settle(_number);
                     break;
                 case MoveStage.ReadOld when LeadsElsewhere(slot):
@@ -51,7 +53,7 @@ internal sealed class Progress
         Member[] members = [.. _last.Members.ToArray().Where(member => !gone.Contains(member.Id))];
         var holders = _draft.Holders();
         var former = MemberEdit.Remembered(
-            [.. _last.Former, .. gone.Select(id => new FormerMember(id, _number, MemberExit.Left))],
+            [.. _last.Former, .. gone.Select(id => new FormerMember(id, _number, MemberExit.Left) { Region = _last.RegionOf(id) })],
             holders
         );
         NodeId[] nodes = [.. members.Select(member => member.Id).Union(holders).Order()];
@@ -61,17 +63,22 @@ internal sealed class Progress
             [.. members.Select(member => _last.SinceOf(member.Id))],
             former,
             _last.Policies,
-            _draft.Finish(nodes, _number)
+            _draft.Finish(nodes, _number),
+            _last.Regions
         );
     }
+
+    /// <summary>True if a condition holds in every group that the slot's move changes (regions.md, rule 10).</summary>
+    private bool InEachChangingGroup(int slot, Func<OwnerGroup, int, bool> holds) =>
+        Array.TrueForAll(_last.Groups, group => group.Gaining.Owners(slot).IsEmpty || holds(group, slot));
 
     /// <summary>
     /// True if so many old owners have acknowledged stage 2 that no read by the old ones can succeed any more (rule 8). A former member
     /// that is certain not to run any more counts.
     /// </summary>
-    private bool IsFenced(int slot)
+    private bool IsFenced(OwnerGroup group, int slot)
     {
-        var owners = _last.Owners.Owners(slot);
+        var owners = group.Owners.Owners(slot);
         var since = _last.Placements.Tenures.Since[slot];
         var aware = 0;
         foreach (var owner in owners)
@@ -92,14 +99,27 @@ internal sealed class Progress
             return false;
         }
 
-        ReadOnlySpan<ushort> owners = _last.Owners.Owners(slot),
-            gaining = _last.Gaining.Owners(slot);
+        foreach (var gainer in _last.Gaining.Owners(slot))
+        {
+            if (!_last.Owners.Owners(slot).Contains(gainer) && !HasReported(_facts.Knowing, gainer, slot))
+            {
+                return false;
+            }
+        }
+
+        return InEachChangingGroup(slot, HaveStayersMerged);
+    }
+
+    // An owner that stays, but is new in the group, merges in any case: its copy may lack any of the group's writes.
+    private bool HaveStayersMerged(OwnerGroup group, int slot)
+    {
+        var owners = group.Owners.Owners(slot);
+        var gaining = group.Gaining.Owners(slot);
         var stayersMerge = MoveRules.StayersMerge<ushort>(owners, gaining, _last.Quorums);
         foreach (var gainer in gaining)
         {
-            var (id, stays) = (_last.Owners.Nodes[gainer], owners.Contains(gainer));
-            var said = stays ? _facts.Merged : _facts.Knowing;
-            if ((!stays || stayersMerge) && !(said.TryGetValue(id, out var slots) && slots.Contains(new Slot((ushort)slot))))
+            var mustMerge = owners.Contains(gainer) ? stayersMerge : _last.Owners.Owners(slot).Contains(gainer);
+            if (mustMerge && !HasReported(_facts.Merged, gainer, slot))
             {
                 return false;
             }
@@ -108,15 +128,19 @@ internal sealed class Progress
         return true;
     }
 
+    private bool HasReported(IReadOnlyDictionary<NodeId, SlotSet> reports, ushort owner, int slot) =>
+        reports.TryGetValue(_last.Owners.Nodes[owner], out var slots) && slots.Contains(new Slot((ushort)slot));
+
     /// <summary>
-    /// True if a move under way brings a copy to a node that should not have one, or takes a copy from a node that should keep it. Such a
-    /// move is better called off than undone. Any other move leads towards the goal.
+    /// True if a move under way brings a copy to a node that should not have one, or takes a copy from a node that should keep it. The
+    /// same goes for a vote. Such a move is better called off than undone. Any other move leads towards the goal.
     /// </summary>
-    private bool LeadsElsewhere(int slot)
+    private bool LeadsElsewhere(int slot) =>
+        LeadsElsewhere(_last.Owners.Owners(slot), _last.Gaining.Owners(slot), _last.Goal.Owners(slot))
+        || LeadsElsewhere(_last.Owners.Voters(slot), _last.Gaining.Voters(slot), _last.Goal.Voters(slot));
+
+    private static bool LeadsElsewhere(ReadOnlySpan<ushort> owners, ReadOnlySpan<ushort> gaining, ReadOnlySpan<ushort> goal)
     {
-        ReadOnlySpan<ushort> owners = _last.Owners.Owners(slot),
-            gaining = _last.Gaining.Owners(slot),
-            goal = _last.Goal.Owners(slot);
         if (goal.IsEmpty)
         {
             return false;
@@ -152,36 +176,45 @@ internal sealed class Progress
         {
             if (_draft.StageOf(slot) == MoveStage.ReadOld)
             {
-                Count(_draft.Owners(slot), _draft.Gaining(slot));
+                Count(_draft.Owners(slot).All, _draft.Gaining(slot).All);
             }
-            else if (_draft.StageOf(slot) == MoveStage.Settled && _draft.Goal(slot) is { Length: > 0 } goal)
+            else if (_draft.StageOf(slot) == MoveStage.Settled && _draft.Goal(slot) is { IsEmpty: false } goal)
             {
                 var owners = _draft.Owners(slot);
-                if (Placements.AreSame<NodeId>(owners, goal))
+                if (owners.HasSameRoles(goal))
                 {
                     _draft.Write(slot).Reorder(_number);
                 }
                 else
                 {
-                    (byLosses[owners.Count(id => _last.Member(id) is null)] ??= []).Add(slot);
+                    (byLosses[owners.All.Count(id => _last.Member(id) is null)] ??= []).Add(slot);
                 }
             }
         }
 
         foreach (var slot in byLosses.Reverse().SelectMany(slots => slots ?? []))
         {
-            NodeId[] owners = _draft.Owners(slot),
-                goal = _draft.Goal(slot);
-            if (
-                _movesInAll < _limits.InAll
-                && Parties(owners, goal).All(HasRoom)
-                && !goal.Any(id => !owners.Contains(id) && _facts.Away.Contains(id))
-            )
+            var (owners, goal) = (_draft.Owners(slot), _draft.Goal(slot));
+            var isAnyAway = IsNewcomerAway(owners.All, goal.All) || IsNewcomerAway(owners.Voters, goal.Voters);
+            if (_movesInAll < _limits.InAll && Parties(owners.All, goal.All).All(HasRoom) && !isAnyAway)
             {
-                Count(owners, goal);
+                Count(owners.All, goal.All);
                 _draft.Write(slot).Begin(_number);
             }
         }
+    }
+
+    private bool IsNewcomerAway(ReadOnlySpan<NodeId> from, ReadOnlySpan<NodeId> to)
+    {
+        foreach (var id in to)
+        {
+            if (!from.Contains(id) && _facts.Away.Contains(id))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Returns the members that gain or lose a copy.</summary>

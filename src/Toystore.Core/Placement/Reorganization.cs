@@ -21,7 +21,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         List<string> reasons = [.. _edit.Reasons, .. TopologyProblems.OfPolicies(_edit.Policies.Rules.ToArray())];
         if (reasons.Count == 0 && _edit.IsTouched)
         {
-            reasons.AddRange(ChangeGuards.Of(last, members, _edit.Removed, consent));
+            reasons.AddRange(ChangeGuards.Of(last, _edit, consent));
         }
 
         if (reasons.Count > 0)
@@ -39,30 +39,47 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
             Plan(members);
         }
 
+        if (!_edit.Regions.LocalPrefixes.SequenceEqual(last.Regions.LocalPrefixes))
+        {
+            MarkAllSlotsChanged();
+        }
+
         var holders = _draft.Holders();
         var former = MemberEdit.Remembered(_edit.Former, holders);
         NodeId[] nodes = [.. members.Select(member => member.Id).Union(holders).Order()];
         return new ChangeOutcome.Made(
-            last.With(new Epoch(last.Epoch.Lineage, _number), members, _edit.Since, former, _edit.Policies, _draft.Finish(nodes, _number))
+            last.With(
+                new Epoch(last.Epoch.Lineage, _number),
+                members,
+                _edit.Since,
+                former,
+                _edit.Policies,
+                _draft.Finish(nodes, _number),
+                _edit.Regions
+            )
         );
+    }
+
+    // Ends all ballots, and makes owners refuse requests that chose their group by the old prefixes (regions.md, rule 13).
+    private void MarkAllSlotsChanged()
+    {
+        for (var slot = 0; slot < Slot.Count; slot++)
+        {
+            _draft.Write(slot).Since = _number;
+        }
     }
 
     private void Plan(Member[] members)
     {
-        var basis = Basis();
-        var wanted = Allocator.Allocate([.. members.Where(member => member.Phase == MemberPhase.Present)], last.Quorums.Copies, basis);
-        var owners = new NodeId[Quorums.CopiesMax];
+        var present = Array.FindAll(members, static member => member.Phase == MemberPhase.Present);
+        var wanted = _edit.Regions.IsEmpty
+            ? Allocator.Allocate(present, last.Quorums.Copies, Basis())
+            : RegionAllocator.Allocate(present, _edit.Regions, Basis());
         for (var slot = 0; slot < Slot.Count; slot++)
         {
-            var row = wanted.Owners(slot);
-            for (var i = 0; i < row.Length; i++)
-            {
-                owners[i] = wanted.Nodes[row[i]];
-            }
-
-            var goal = owners.AsSpan(0, row.Length);
+            var goal = wanted.ListOf(slot);
             var heading = _draft.StageOf(slot) == MoveStage.Settled ? _draft.Owners(slot) : _draft.Gaining(slot);
-            if (!_draft.Goal(slot).AsSpan().SequenceEqual(goal.SequenceEqual(heading) ? [] : goal))
+            if (!_draft.Goal(slot).IsSameAs(goal.IsSameAs(heading) ? OwnerList.Empty : goal))
             {
                 _draft.Write(slot).Want(goal);
             }
@@ -102,8 +119,8 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
 
     private NodeId[] Basis(int slot)
     {
-        var owners = _draft.Owners(slot);
-        var gaining = _draft.Gaining(slot);
+        var owners = _draft.Owners(slot).All;
+        var gaining = _draft.Gaining(slot).All;
         if (_draft.StageOf(slot) != MoveStage.ReadOld)
         {
             return [.. gaining.Length > 0 ? gaining : owners];

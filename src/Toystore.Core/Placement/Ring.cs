@@ -9,6 +9,11 @@ namespace Toystore.Core.Placement;
 /// A slot that moves has no single list of owners. <see cref="Placement"/> tells all of them apart; each of the simpler methods returns the
 /// owners for one purpose, and says for which.
 /// </para>
+/// <para>
+/// With regions, each <em>group</em> of owners has a ring of its own (<see cref="Voters"/>, <see cref="OfRegion"/>), in which only that
+/// group's owners appear. Requests form their quorums in such a ring, and need not know of regions. Storage and repair use the
+/// <see cref="Whole"/> ring. Without regions, all of these are one object.
+/// </para>
 /// </summary>
 public sealed class Ring
 {
@@ -33,12 +38,26 @@ public sealed class Ring
     // two stay in the processor's cache as the owners of all slots do not.
     private readonly NodeId[] _lists = [];
     private readonly ushort[] _listOfSlot = [];
+    private readonly OwnerGroup _group;
+    private readonly Ring[] _groups = []; // only in the whole ring
+    private readonly bool[]? _mayStandIn; // for each member; null if all may
 
-    /// <summary>Builds the ring of a topology.</summary>
+    /// <summary>Builds the ring of all owners of a topology, and those of its groups.</summary>
     public Ring(Topology topology)
+        : this(topology, new OwnerGroup(null, topology.Owners, topology.Gaining), whole: null)
+    {
+        _groups = topology.Regions.IsEmpty ? [this] : Array.ConvertAll(topology.Groups, group => new Ring(topology, group, this));
+    }
+
+    private Ring(Topology topology, OwnerGroup group, Ring? whole)
     {
         Topology = topology;
-        StandIns = new StandInOrder(topology.Members);
+        Whole = whole ?? this;
+        _group = group;
+        _mayStandIn = whole is null
+            ? null
+            : Array.ConvertAll(topology.Members.ToArray(), member => group.Includes(member, topology.Regions));
+        StandIns = whole?.StandIns ?? new StandInOrder(topology.Members);
         _indexes = new Dictionary<NodeId, int>(topology.Members.Length);
         foreach (var member in topology.Members)
         {
@@ -52,7 +71,7 @@ public sealed class Ring
             positionOf[i] = _indexes.TryGetValue(nodes[i], out var position) ? (ushort)position : StandInOrder.Nobody;
         }
 
-        _owners = new NodeId[topology.Placements.Tenures.AllBegun.Length + CountUnreadable(topology.Placements)];
+        _owners = new NodeId[Tenures.CountHolders(group.Owners, group.Gaining).Sum() + CountUnreadable()];
         _positions = new ushort[_owners.Length];
         _starts = new int[Slot.Count + 1];
         (_readableCounts, _allCounts) = (new byte[Slot.Count], new byte[Slot.Count]);
@@ -65,9 +84,9 @@ public sealed class Ring
         var end = 0;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
-            ReadOnlySpan<ushort> old = topology.Owners.Owners(slot),
-                gaining = topology.Gaining.Owners(slot);
-            var isReadNew = topology.Placements.Stages[slot] == MoveStage.ReadNew;
+            ReadOnlySpan<ushort> old = group.Owners.Owners(slot),
+                gaining = group.Gaining.Owners(slot);
+            var isReadNew = StageOf(new Slot((ushort)slot)) == MoveStage.ReadNew;
             var readable = isReadNew ? gaining : old;
             var other = isReadNew ? old : gaining;
             _starts[slot] = end;
@@ -110,10 +129,7 @@ public sealed class Ring
         }
 
         _starts[Slot.Count] = end;
-        _evenCount =
-            topology.Placements.Stages.ContainsAnyExcept(MoveStage.Settled) || _allCounts.ContainsAnyExcept(_allCounts[0])
-                ? 0
-                : _allCounts[0];
+        _evenCount = group.Gaining.Copies > 0 || _allCounts.ContainsAnyExcept(_allCounts[0]) ? 0 : _allCounts[0];
         if (_evenCount > 0)
         {
             (_lists, _listOfSlot) = DifferentLists();
@@ -130,13 +146,35 @@ public sealed class Ring
     /// <summary>The topology that the ring was built from.</summary>
     public Topology Topology { get; }
 
+    /// <summary>The ring of the owners in all regions. With regions it has no quorums.</summary>
+    public Ring Whole { get; }
+
+    /// <summary>The ring of the voters, which serve global keys.</summary>
+    public Ring Voters => Whole._groups[0];
+
+    /// <summary>The rings of all groups: the voters, and then each region that has members and is no witness.</summary>
+    public IReadOnlyList<Ring> Groups => Whole._groups;
+
+    /// <summary>The name of the region whose group this ring has; null for the voters and for the whole ring.</summary>
+    public string? Region => _group.Region;
+
     internal StandInOrder StandIns { get; }
 
     /// <summary>The highest number that <see cref="Topology.SinceOf(Slot)"/> returns for any slot.</summary>
     internal ulong LastChange { get; }
 
     /// <summary>True if a slot does not move. Reads no table while no slot does.</summary>
-    internal bool IsSettled(Slot slot) => _evenCount > 0 || Topology.StageOf(slot) == MoveStage.Settled;
+    internal bool IsSettled(Slot slot) => _evenCount > 0 || !_group.Gaining.Has(slot);
+
+    /// <summary>Returns the stage of a slot's move. A move that does not change this ring's group leaves the slot settled here.</summary>
+    public MoveStage StageOf(Slot slot) => IsSettled(slot) ? MoveStage.Settled : Topology.StageOf(slot);
+
+    /// <summary>Returns the ring of a region's group; that of the voters for a witness, and for any other name.</summary>
+    public Ring OfRegion(string? region) => Array.Find(Whole._groups, ring => ring.Region == region) ?? Voters;
+
+    /// <summary>True if a node may keep a slot's writes for this ring's owners: it owns the slot in no group, and is in their regions.</summary>
+    public bool IsStandIn(Slot slot, NodeId node) =>
+        _indexes.TryGetValue(node, out var index) && MayStandIn(index) && !Whole.IsOwner(slot, node);
 
     /// <summary>
     /// Returns the old and the new owners of a slot, with all that requests need to know. Some ten nanoseconds, no allocation.
@@ -146,7 +184,7 @@ public sealed class Ring
         var (start, readable, all) = (_starts[slot.Index], _readableCounts[slot.Index], _allCounts[slot.Index]);
         var other = _owners.AsSpan(start + all, _starts[slot.Index + 1] - start - all);
         return new SlotPlacement(
-            Topology.StageOf(slot),
+            StageOf(slot),
             Topology.SinceOf(slot),
             _owners.AsSpan(start, all),
             _owners.AsSpan(start, readable),
@@ -188,7 +226,11 @@ public sealed class Ring
     /// Returns N, R and W for the owners that answer reads, by their number. While a slot moves, writes also need W of the other owners
     /// (<see cref="Placement"/>).
     /// </summary>
-    public Quorums QuorumsOf(Slot slot) => Topology.Quorums.ForOwners(_evenCount > 0 ? _evenCount : _readableCounts[slot.Index]);
+    public Quorums QuorumsOf(Slot slot)
+    {
+        Invariant.Require(_groups.Length <= 1, "a quorum is formed within one group of owners");
+        return Topology.Quorums.ForOwners(_evenCount > 0 ? _evenCount : _readableCounts[slot.Index]);
+    }
 
     /// <summary>Returns the topology's entry for a node; null if it is no member.</summary>
     public Member? Member(NodeId node) => _indexes.TryGetValue(node, out var index) ? Topology.Members[index] : null;
@@ -213,16 +255,19 @@ public sealed class Ring
     /// </summary>
     internal ReadOnlySpan<ushort> OwnerIndexes(Slot slot) => _positions.AsSpan(_starts[slot.Index], _allCounts[slot.Index]);
 
+    /// <summary>True if the member with an index is in the regions of this ring's group.</summary>
+    internal bool MayStandIn(int member) => _mayStandIn?[member] ?? true;
+
     /// <summary>Counts the owners on the side that is not readable, over all slots that move.</summary>
-    private static int CountUnreadable(Placements placements)
+    private int CountUnreadable()
     {
         var count = 0;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
             count +=
-                placements.Stages[slot] == MoveStage.ReadNew
-                    ? placements.Owners.Owners(slot).Length
-                    : placements.Gaining.Owners(slot).Length;
+                StageOf(new Slot((ushort)slot)) == MoveStage.ReadNew
+                    ? _group.Owners.Owners(slot).Length
+                    : _group.Gaining.Owners(slot).Length;
         }
 
         return count;

@@ -3,11 +3,11 @@ namespace Toystore.Core.Placement;
 /// <summary>One slot of a topology that is being made, with the steps that its move can take.</summary>
 internal sealed class SlotRow
 {
-    public required NodeId[] Owners { get; set; }
+    public required OwnerList Owners { get; set; }
 
-    public required NodeId[] Gaining { get; set; }
+    public required OwnerList Gaining { get; set; }
 
-    public required NodeId[] Goal { get; set; }
+    public required OwnerList Goal { get; set; }
 
     public required MoveStage Stage { get; set; }
 
@@ -17,14 +17,14 @@ internal sealed class SlotRow
     public required ulong[] Begun { get; set; }
 
     /// <summary>The owners that the slot moves to, or has if it does not move.</summary>
-    public NodeId[] Heading => Stage == MoveStage.Settled ? Owners : Gaining;
+    public OwnerList Heading => Stage == MoveStage.Settled ? Owners : Gaining;
 
     /// <summary>Begins a move towards the goal: stage 1.</summary>
     public void Begin(ulong number)
     {
-        Invariant.Require(Stage == MoveStage.Settled && Goal.Length > 0, "a move begins where none is under way, towards a goal");
-        var gained = Goal.Count(id => !Owners.Contains(id));
-        (Gaining, Goal, Stage, Since) = (Goal, [], MoveStage.ReadOld, number);
+        Invariant.Require(Stage == MoveStage.Settled && !Goal.IsEmpty, "a move begins where none is under way, towards a goal");
+        var gained = Goal.All.Count(id => !Owners.All.Contains(id));
+        (Gaining, Goal, Stage, Since) = (Goal, OwnerList.Empty, MoveStage.ReadOld, number);
         Begun = [.. Begun, .. Enumerable.Repeat(number, gained)];
     }
 
@@ -34,8 +34,8 @@ internal sealed class SlotRow
     public void CallOff(ulong number)
     {
         Invariant.Require(Stage == MoveStage.ReadOld, "a move is called off in stage 1 only");
-        var wanted = Goal.Length > 0 ? Goal : Gaining;
-        (Gaining, Stage, Since, Begun) = ([], MoveStage.Settled, number, Begun[..Owners.Length]);
+        var wanted = Goal.IsEmpty ? Gaining : Goal;
+        (Gaining, Stage, Since, Begun) = (OwnerList.Empty, MoveStage.Settled, number, Begun[..Owners.All.Length]);
         Want(wanted);
     }
 
@@ -50,22 +50,22 @@ internal sealed class SlotRow
     public void Settle(ulong number)
     {
         Invariant.Require(Stage == MoveStage.ReadNew, "a move ends after stage 2");
-        var (wanted, from) = (Goal.Length > 0 ? Goal : Gaining, Owners);
-        var owners = Placements.AreSame<NodeId>(wanted, Gaining) ? wanted : Gaining;
-        NodeId[] holders = [.. from, .. Gaining.Where(id => !from.Contains(id))];
-        Begun = [.. owners.Select(id => Begun[Array.IndexOf(holders, id)])];
-        (Owners, Gaining, Stage, Since) = (owners, [], MoveStage.Settled, number);
+        var (wanted, from) = (Goal.IsEmpty ? Gaining : Goal, Owners.All);
+        var owners = wanted.HasSameRoles(Gaining) ? wanted : Gaining;
+        NodeId[] holders = [.. from, .. Gaining.All.Where(id => !from.Contains(id))];
+        Begun = [.. owners.All.Select(id => Begun[Array.IndexOf(holders, id)])];
+        (Owners, Gaining, Stage, Since) = (owners, OwnerList.Empty, MoveStage.Settled, number);
         Want(wanted);
     }
 
     /// <summary>Puts the owners into the order of the goal. Nothing has to be copied or waited for.</summary>
     public void Reorder(ulong number)
     {
-        Invariant.Require(Stage == MoveStage.Settled && Placements.AreSame<NodeId>(Goal, Owners), "another order has the same owners");
-        Begun = [.. Goal.Select(id => Begun[Array.IndexOf(Owners, id)])];
-        (Owners, Goal, Since) = (Goal, [], number);
+        Invariant.Require(Stage == MoveStage.Settled && Goal.HasSameRoles(Owners), "another order has the same owners");
+        Begun = [.. Goal.All.Select(id => Begun[Array.IndexOf(Owners.All, id)])];
+        (Owners, Goal, Since) = (Goal, OwnerList.Empty, number);
     }
 
     /// <summary>Sets the owners that the slot should have in the end.</summary>
-    public void Want(ReadOnlySpan<NodeId> owners) => Goal = owners.SequenceEqual(Heading) ? [] : owners.ToArray();
+    public void Want(OwnerList owners) => Goal = owners.IsSameAs(Heading) ? OwnerList.Empty : owners;
 }

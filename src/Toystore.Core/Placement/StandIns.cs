@@ -39,7 +39,7 @@ public readonly struct StandIns : IEnumerable<NodeId>
         public bool MoveNext()
         {
             var order = _ring.StandIns;
-            var owners = _ring.OwnerIndexes(_slot);
+            var owners = _ring.Whole.OwnerIndexes(_slot);
             while (_round < order.RoundsMax)
             {
                 _turn++;
@@ -51,7 +51,7 @@ public readonly struct StandIns : IEnumerable<NodeId>
                 }
 
                 var member = order.At(_slot, owners, _round, _turn);
-                if (member >= 0)
+                if (member >= 0 && _ring.MayStandIn(member))
                 {
                     Current = _ring.Topology.Members[member].Id;
                     return true;

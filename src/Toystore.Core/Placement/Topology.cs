@@ -32,9 +32,11 @@ public sealed class Topology
         ConflictPolicies policies,
         Placements placements,
         AccessSection access,
-        ClusterSettings settings
+        ClusterSettings settings,
+        RegionLayout regions
     )
     {
+        Regions = regions;
         Access = access;
         Settings = settings;
         (ClusterId, Level, Epoch, Quorums, _members, _membersSince, _former, Policies, Placements) = (
@@ -80,6 +82,9 @@ public sealed class Topology
     /// <summary>The cluster's settings; the defaults below <see cref="ClusterLevel.OfOneOrder"/>.</summary>
     public ClusterSettings Settings { get; }
 
+    /// <summary>The regions, the ones that vote, and the local prefixes.</summary>
+    public RegionLayout Regions { get; }
+
     /// <summary>The conflict policies by prefix of the key.</summary>
     public ConflictPolicies Policies { get; }
 
@@ -118,6 +123,9 @@ public sealed class Topology
 
     internal Placements Placements { get; }
 
+    /// <summary>The groups of owners, the voters first. Computed at the first use.</summary>
+    internal OwnerGroup[] Groups => field ??= OwnerGroup.Of(this);
+
     /// <summary>The number that <see cref="SinceOf(NodeId)"/> returns, for each member in order.</summary>
     internal ReadOnlySpan<ulong> MembersSince => _membersSince;
 
@@ -127,15 +135,25 @@ public sealed class Topology
     /// Creates the first document of a cluster: number 1 of a lineage that follows from the cluster's id, with owners from
     /// <see cref="Allocator"/>. The same arguments, in any order, give the same document everywhere.
     /// </summary>
-    /// <exception cref="ArgumentException">There are <see cref="Problems"/>; the message lists them all.</exception>
+    /// <exception cref="ArgumentException">The arguments have problems; the message lists them all.</exception>
     public static Topology Found(
         ClusterId cluster,
         IReadOnlyCollection<Member> members,
         Quorums quorums,
         IReadOnlyCollection<PolicyRule> policies
+    ) => Found(cluster, members, quorums, policies, RegionLayout.None);
+
+    /// <summary>Creates the first document of a cluster that may have regions. With regions, it begins at their level.</summary>
+    /// <exception cref="ArgumentException">The arguments have problems; the message lists them all.</exception>
+    public static Topology Found(
+        ClusterId cluster,
+        IReadOnlyCollection<Member> members,
+        Quorums quorums,
+        IReadOnlyCollection<PolicyRule> policies,
+        RegionLayout regions
     )
     {
-        if (Problems(cluster, members, quorums, policies) is { Count: > 0 } problems)
+        if (Problems(cluster, members, quorums, policies, regions) is { Count: > 0 } problems)
         {
             throw new ArgumentException(string.Join(" ", problems));
         }
@@ -143,10 +161,12 @@ public sealed class Topology
         Member[] sorted = [.. members.OrderBy(member => member.Id)];
         var since = new ulong[sorted.Length];
         Array.Fill(since, 1UL);
-        var owners = Allocator.Allocate(sorted, quorums.Copies);
+        var owners = regions.IsEmpty
+            ? Allocator.Allocate(sorted, quorums.Copies)
+            : RegionAllocator.Allocate(sorted, regions, previous: null);
         return new Topology(
             cluster,
-            ClusterLevel.Unraised,
+            regions.IsEmpty ? ClusterLevel.Unraised : new ClusterLevel(ClusterLevel.OfRegions, 1),
             new Epoch(FirstLineage(cluster), 1),
             quorums,
             sorted,
@@ -155,7 +175,8 @@ public sealed class Topology
             new ConflictPolicies(policies),
             Placements.Settled(owners, 1),
             AccessSection.Empty,
-            settings: default
+            settings: default,
+            regions
         );
     }
 
@@ -167,9 +188,20 @@ public sealed class Topology
         IReadOnlyCollection<Member> members,
         Quorums quorums,
         IReadOnlyCollection<PolicyRule> policies
+    ) => Problems(cluster, members, quorums, policies, RegionLayout.None);
+
+    /// <summary>Returns everything that is wrong with the arguments for a new cluster that may have regions.</summary>
+    public static IReadOnlyList<string> Problems(
+        ClusterId cluster,
+        IReadOnlyCollection<Member> members,
+        Quorums quorums,
+        IReadOnlyCollection<PolicyRule> policies,
+        RegionLayout regions
     ) =>
         [
             .. TopologyProblems.Of(cluster, members, quorums, policies),
+            .. RegionProblems.Of(regions, members, quorums, ClusterLevel.OfRegions),
+            .. RegionProblems.OfNewVoting(regions, members),
             .. members
                 .Where(member => member.Phase != MemberPhase.Present)
                 .Select(member => $"{member.Id} cannot be leaving a cluster that is being founded."),
@@ -252,6 +284,9 @@ public sealed class Topology
     /// <summary>Returns the document's entry for a member; null for any other node.</summary>
     public Member? Member(NodeId node) => PositionOf(node) is >= 0 and var position ? _members[position] : null;
 
+    /// <summary>Returns the region of a member or a former member; null for any other node, and without regions.</summary>
+    public string? RegionOf(NodeId node) => Member(node) is { } member ? member.Region : FormerMember(node)?.Region;
+
     /// <summary>Returns the record of a former member; null for any other node, and for a member that went too long ago.</summary>
     public FormerMember? FormerMember(NodeId node)
     {
@@ -310,6 +345,7 @@ public sealed class Topology
                 other.Member(member.Id)! with
                 {
                     Zone = member.Zone,
+                    Region = member.Region,
                     Weight = member.Weight,
                     Phase = member.Phase,
                 }
@@ -334,7 +370,8 @@ public sealed class Topology
         PolicyRule[] policies,
         Placements placements,
         AccessSection access,
-        ClusterSettings settings
+        ClusterSettings settings,
+        RegionLayout regions
     )
     {
         var isValid =
@@ -346,6 +383,7 @@ public sealed class Topology
                 || (level.Number is > ClusterLevel.First and <= ClusterLevel.Newest && level.Since > 0 && level.Since <= epoch.Number)
             )
             && TopologyProblems.Of(cluster, members, quorums, policies).Count == 0
+            && !RegionProblems.Of(regions, members, quorums, level.Number).Any()
             && AreInOrder(members, membersSince, former, epoch.Number)
             && placements.AreServedBy(members, former);
         return isValid
@@ -360,7 +398,8 @@ public sealed class Topology
                 new ConflictPolicies(policies),
                 placements,
                 access,
-                settings
+                settings,
+                regions
             )
             : null;
     }
@@ -372,8 +411,18 @@ public sealed class Topology
         ulong[] membersSince,
         FormerMember[] former,
         ConflictPolicies policies,
-        Placements placements
-    ) => Copy(epoch, members: members, membersSince: membersSince, former: former, policies: policies, placements: placements);
+        Placements placements,
+        RegionLayout regions
+    ) =>
+        Copy(
+            epoch,
+            members: members,
+            membersSince: membersSince,
+            former: former,
+            policies: policies,
+            placements: placements,
+            regions: regions.WithoutDeserted(members)
+        );
 
     /// <summary>Returns the next document, with other users. The cluster must be at <see cref="ClusterLevel.OfAccess"/>.</summary>
     internal Topology With(AccessSection access) => Copy(NextEpoch, access: access);
@@ -429,7 +478,8 @@ public sealed class Topology
         ConflictPolicies? policies = null,
         Placements? placements = null,
         AccessSection? access = null,
-        ClusterSettings? settings = null
+        ClusterSettings? settings = null,
+        RegionLayout? regions = null
     ) =>
         FromParts(
             ClusterId,
@@ -442,7 +492,8 @@ public sealed class Topology
             (policies ?? Policies).Rules.ToArray(),
             placements ?? Placements,
             access ?? Access,
-            settings ?? Settings
+            settings ?? Settings,
+            regions ?? Regions
         ) ?? throw new InvariantException("a change of a valid document gives a valid document");
 
     private int PositionOf(NodeId member)

@@ -40,4 +40,18 @@ public abstract record TopologyChange
 
     /// <summary>Replaces all conflict policies by these. (The lists are compared rule by rule.)</summary>
     public sealed record SetPolicies(IReadOnlyList<PolicyRule> Rules) : TopologyChange;
+
+    /// <summary>Adds a region, which nodes can then join. The first region consists of the present members, and votes.</summary>
+    public sealed record AddRegion(string Name, bool IsWitness = false) : TopologyChange;
+
+    /// <summary>
+    /// Removes a region, which stops voting. <paramref name="IsLost"/>: true to remove its members, false to let them leave.
+    /// </summary>
+    public sealed record RemoveRegion(string Name, bool IsLost) : TopologyChange;
+
+    /// <summary>Chooses the regions that vote, the home first.</summary>
+    public sealed record SetVoters(IReadOnlyList<string> Regions) : TopologyChange;
+
+    /// <summary>Makes the keys with a prefix local, or global again.</summary>
+    public sealed record SetLocal(string Prefix, bool IsLocal) : TopologyChange;
 }

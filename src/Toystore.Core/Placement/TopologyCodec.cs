@@ -8,33 +8,7 @@ namespace Toystore.Core.Placement;
 /// Encodes and decodes the topology: in version 2 for a cluster at level 1, so that older releases can still read it; in version 3, which
 /// has the level, for any other; in version 4 if it has users. The encoding is canonical: a document has exactly one, and what was decoded
 /// encodes to the same bytes again. Nearly all of it is owners: some 50 KB for N = 3 and up to 256 members, 100 KB for more
-/// (docs/protocols/topology.md has the sizes while slots move). Fixed integers are little-endian; <c>v</c> is a number of seven bits a
-/// byte; <c>text</c> is a length byte and ASCII; an absent endpoint has an empty host and no port; <c>runs</c> are numbers that repeat
-/// (<see cref="TopologyParts.Runs(ByteWriter, ReadOnlySpan{uint})"/>).
-/// <code>
-/// 1           version
-/// 1 v         level, and since which document: from version 3 on
-/// 1 1         order, without-majority (+ 128 if caches follow): from level 7 on
-/// v           caches, ascending by database and prefix, each:
-///   1 v … 8     database, length of the prefix, prefix, size
-/// 16          cluster id (big-endian, as it is written)
-/// 8 8         epoch: lineage, number
-/// 1 1 1       N, R, W
-/// 2           members, ascending by id, each:
-///   8 2 1 v     id, weight, phase, since
-///   text        zone
-///   text 2      peer host, port; then the same for HTTP and for Redis
-/// v           former members, ascending by when they went, then by id, each:
-///   v 8 1       how much later than the one before, id, exit (+ 128 if owners name it still)
-/// 2           conflict policies, ascending by prefix, each:
-///   2 … 1       length of the prefix, prefix, policy
-/// runs …      owners: how many each slot has; then all of them, as positions in the list of nodes: members, and former members that are
-/// named, ascending by id; one byte each if that list has at most 256, otherwise two runs …      gaining owners, in the same way: none of
-/// slots that do not move runs        the stages of those that do runs …      goals, in the same way: none of slots that have no other than
-/// they have or move to v, v …      all different numbers in the two lines below: how many, and each as the distance from the one before
-/// runs        since of each slot, as positions in that list runs        begun of each owner, and of each gaining owner that is not one,
-/// slot after slot, likewise …           users and roles (<see cref="AccessSection"/>): only in version 4
-/// </code>
+/// (docs/protocols/topology.md has the format, and the sizes while slots move).
 /// </summary>
 public static class TopologyCodec
 {
@@ -47,6 +21,7 @@ public static class TopologyCodec
     private const byte WithAccess = 4;
     private const byte Named = 128;
     private const byte WithCaches = 128;
+    private const byte WithRegions = 64;
 
     /// <summary>Returns the canonical encoding.</summary>
     public static byte[] Encode(Topology topology)
@@ -56,7 +31,7 @@ public static class TopologyCodec
         WriteLevel(writer, topology.Level, hasAccess: topology.Access.Key is not null);
         if (topology.Level.Number >= ClusterLevel.OfOneOrder)
         {
-            WriteSettings(writer, topology.Settings);
+            WriteSettings(writer, topology.Settings, topology.Regions);
         }
 
         Span<byte> cluster = stackalloc byte[16];
@@ -70,7 +45,7 @@ public static class TopologyCodec
         WriteMembers(writer, topology);
         WriteFormer(writer, topology);
         WriteRules(writer, topology.Policies.Rules);
-        WritePlacements(writer, topology.Placements);
+        WritePlacements(writer, topology.Placements, hasRegions: !topology.Regions.IsEmpty);
         writer.Bytes(topology.Access.Encode());
         return buffer.WrittenSpan.ToArray();
     }
@@ -89,16 +64,17 @@ public static class TopologyCodec
 
         var reader = new ByteReader(bytes);
         var level = ReadLevel(ref reader);
-        var settings = level.Number >= ClusterLevel.OfOneOrder ? ReadSettings(ref reader) : default;
+        var (settings, regions) = level.Number >= ClusterLevel.OfOneOrder ? ReadSettings(ref reader) : (default, RegionLayout.None);
+        var hasRegions = !regions.IsEmpty;
         var cluster = reader.Take(16);
         var epoch = new Epoch(reader.U64(), reader.U64());
         var quorums = new Quorums(reader.U8(), reader.U8(), reader.U8());
-        var (members, since) = ReadMembers(ref reader);
-        var (former, named) = ReadFormer(ref reader);
+        var (members, since) = ReadMembers(ref reader, hasRegions);
+        var (former, named) = ReadFormer(ref reader, hasRegions);
         var rules = ReadRules(ref reader);
         var placements = reader.HasFailed
             ? null
-            : ReadPlacements(ref reader, [.. members.Select(member => member.Id).Concat(named).Order()], epoch.Number);
+            : ReadPlacements(ref reader, [.. members.Select(member => member.Id).Concat(named).Order()], epoch.Number, hasRegions);
         var access = bytes is [WithAccess, ..] && placements is not null ? AccessSection.Decode(ref reader) : AccessSection.Empty;
         if (placements is null || !reader.IsWhole)
         {
@@ -116,7 +92,8 @@ public static class TopologyCodec
             rules,
             placements,
             access,
-            settings
+            settings,
+            regions
         );
 
         // Bytes that are a second way to write the same document are found here, once and for all.
@@ -124,24 +101,30 @@ public static class TopologyCodec
         return topology is not null;
     }
 
-    private static void WriteSettings(ByteWriter writer, ClusterSettings settings)
+    private static void WriteSettings(ByteWriter writer, ClusterSettings settings, RegionLayout regions)
     {
         writer.U8((byte)settings.Order);
-        writer.U8((byte)((int)settings.WithoutMajority | (settings.Caches.IsEmpty ? 0 : WithCaches)));
+        writer.U8((byte)((int)settings.WithoutMajority | (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsEmpty ? 0 : WithRegions)));
         if (!settings.Caches.IsEmpty)
         {
             settings.Caches.Write(writer);
         }
+
+        if (!regions.IsEmpty)
+        {
+            regions.Write(writer);
+        }
     }
 
-    private static ClusterSettings ReadSettings(ref ByteReader reader)
+    private static (ClusterSettings Settings, RegionLayout Regions) ReadSettings(ref ByteReader reader)
     {
         var order = (CommandOrder)reader.U8();
         var bits = reader.U8();
-        return new ClusterSettings(order, (WithoutMajority)(bits & ~WithCaches))
+        var settings = new ClusterSettings(order, (WithoutMajority)(bits & ~(WithCaches | WithRegions)))
         {
             Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
         };
+        return (settings, (bits & WithRegions) == 0 ? RegionLayout.None : RegionLayout.Read(ref reader));
     }
 
     private static void WriteLevel(ByteWriter writer, ClusterLevel level, bool hasAccess)
@@ -178,10 +161,20 @@ public static class TopologyCodec
             writer.Endpoint(member.PeerEndpoint);
             writer.Endpoint(member.HttpEndpoint);
             writer.Endpoint(member.RedisEndpoint);
+            WriteRegion(writer, member.Region);
         }
     }
 
-    private static (Member[] Members, ulong[] Since) ReadMembers(ref ByteReader reader)
+    // Every member and former member has a region, or none has.
+    private static void WriteRegion(ByteWriter writer, string? region)
+    {
+        if (region is not null)
+        {
+            writer.Ascii(region);
+        }
+    }
+
+    private static (Member[] Members, ulong[] Since) ReadMembers(ref ByteReader reader, bool hasRegions)
     {
         var count = reader.U16();
         reader.Require(count <= Topology.MembersMax);
@@ -200,6 +193,7 @@ public static class TopologyCodec
                     Phase = phase,
                     HttpEndpoint = reader.Endpoint(),
                     RedisEndpoint = reader.Endpoint(),
+                    Region = hasRegions ? reader.Ascii() : null,
                 }
             );
         }
@@ -211,17 +205,19 @@ public static class TopologyCodec
     {
         writer.Number((ulong)topology.Former.Length);
         var last = 0UL;
-        foreach (var (id, gone, exit) in topology.Former)
+        foreach (var former in topology.Former)
         {
+            var (id, gone, exit) = former;
             var isNamed = topology.Owners.Nodes.BinarySearch(id) >= 0;
             writer.Number(gone - last);
             writer.U64(id.Value);
             writer.U8((byte)((byte)exit | (isNamed ? Named : 0)));
+            WriteRegion(writer, former.Region);
             last = gone;
         }
     }
 
-    private static (FormerMember[] Former, List<NodeId> Named) ReadFormer(ref ByteReader reader)
+    private static (FormerMember[] Former, List<NodeId> Named) ReadFormer(ref ByteReader reader, bool hasRegions)
     {
         var (former, named) = (new List<FormerMember>(), new List<NodeId>());
         var gone = 0UL;
@@ -229,7 +225,7 @@ public static class TopologyCodec
         {
             gone += reader.Number();
             var (id, exit) = (new NodeId(reader.U64()), reader.U8());
-            former.Add(new FormerMember(id, gone, (MemberExit)(exit & ~Named)));
+            former.Add(new FormerMember(id, gone, (MemberExit)(exit & ~Named)) { Region = hasRegions ? reader.Ascii() : null });
             if ((exit & Named) != 0)
             {
                 named.Add(id);
@@ -265,10 +261,10 @@ public static class TopologyCodec
         return [.. rules];
     }
 
-    private static void WritePlacements(ByteWriter writer, Placements placements)
+    private static void WritePlacements(ByteWriter writer, Placements placements, bool hasRegions)
     {
-        writer.Table(placements.Owners);
-        writer.Table(placements.Gaining);
+        WriteTable(writer, placements.Owners, hasRegions);
+        WriteTable(writer, placements.Gaining, hasRegions);
         var stages = new List<uint>();
         foreach (var stage in placements.Stages)
         {
@@ -279,7 +275,7 @@ public static class TopologyCodec
         }
 
         writer.Runs(stages.ToArray());
-        writer.Table(placements.Goal);
+        WriteTable(writer, placements.Goal, hasRegions);
         var since = placements.Tenures.Since.ToArray();
         var begun = placements.Tenures.AllBegun.ToArray();
         var numbers = Different(since, begun);
@@ -293,6 +289,21 @@ public static class TopologyCodec
 
         writer.Runs(PlacesOf(since, places));
         writer.Runs(PlacesOf(begun, places));
+    }
+
+    private static void WriteTable(ByteWriter writer, OwnerTable table, bool hasRegions)
+    {
+        writer.Table(table);
+        if (hasRegions)
+        {
+            writer.NonVoters(table);
+        }
+    }
+
+    private static OwnerTable? ReadTable(ref ByteReader reader, NodeId[] nodes, bool hasRegions, bool isSparse)
+    {
+        var table = reader.Table(nodes, isSparse);
+        return hasRegions && table is not null ? reader.NonVoters(table) : table;
     }
 
     // Most numbers are the same as the one before. Skipping these pays: every document that is read is also encoded, and looking up each of
@@ -325,9 +336,12 @@ public static class TopologyCodec
         return found;
     }
 
-    private static Placements? ReadPlacements(ref ByteReader reader, NodeId[] nodes, ulong newest)
+    private static Placements? ReadPlacements(ref ByteReader reader, NodeId[] nodes, ulong newest, bool hasRegions)
     {
-        if (reader.Table(nodes, isSparse: false) is not { } owners || reader.Table(nodes, isSparse: true) is not { } gaining)
+        if (
+            ReadTable(ref reader, nodes, hasRegions, isSparse: false) is not { } owners
+            || ReadTable(ref reader, nodes, hasRegions, isSparse: true) is not { } gaining
+        )
         {
             return null;
         }
@@ -343,7 +357,7 @@ public static class TopologyCodec
 
         var since = new int[Slot.Count];
         var begun = new int[Tenures.CountHolders(owners, gaining).Sum()];
-        var goal = reader.Table(nodes, isSparse: true);
+        var goal = ReadTable(ref reader, nodes, hasRegions, isSparse: true);
         var numbers = new ulong[reader.Number(since.Length + begun.Length + 1)];
         reader.Require(numbers.Length > 0);
         for (var i = 0; i < numbers.Length; i++)

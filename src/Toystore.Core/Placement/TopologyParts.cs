@@ -102,6 +102,20 @@ internal static class TopologyParts
         }
     }
 
+    /// <summary>Writes the number of non-voters of each slot, in runs.</summary>
+    public static void NonVoters(this ByteWriter writer, OwnerTable table) =>
+        writer.Runs([.. Enumerable.Range(0, Slot.Count).Select(slot => (uint)table.NonVoters(slot))]);
+
+    /// <summary>Reads the non-voters of a table. Null, and the reader has failed, if they do not fit it.</summary>
+    public static OwnerTable? NonVoters(this ref ByteReader reader, OwnerTable table)
+    {
+        var counts = new int[Slot.Count];
+        reader.Runs(counts, Quorums.CopiesMax);
+        var read = table.WithNonVoters(Array.ConvertAll(counts, static count => (byte)count));
+        reader.Require(read is not null);
+        return read;
+    }
+
     /// <summary>Reads a table. Null, and the reader has failed, if the bytes are not a valid table of these nodes.</summary>
     public static OwnerTable? Table(this ref ByteReader reader, NodeId[] nodes, bool isSparse)
     {

@@ -4,10 +4,68 @@ using Toystore.Core.Quorum;
 
 namespace Toystore.Node.Cluster;
 
-/// <summary>An immutable snapshot of the cluster under one topology, as this node sees it.</summary>
-internal sealed record ClusterSnapshot(NodeId Self, Topology Topology, Ring Ring)
+/// <summary>
+/// An immutable snapshot of the cluster under one topology, as this node sees it. With regions it is one of several <em>views</em>, each of
+/// which shows only some of a slot's owners (docs/protocols/regions.md). A request picks a view once, and quorum code sees nothing else.
+/// Without regions, all views are one object.
+/// </summary>
+internal sealed class ClusterSnapshot
 {
-    private readonly ulong[] _owned = Ring.OwnedWords(Self).ToArray(); // 2 KiB, which stay in the processor's cache as the ring does not
+    private readonly ulong[] _owned; // 2 KiB, which stay in the processor's cache as the ring does not
+    private readonly ClusterSnapshot? _local; // these three are set only in the voters' view of a cluster with regions
+    private readonly ClusterSnapshot? _fallback;
+    private readonly ClusterSnapshot? _whole;
+
+    /// <summary>Creates the voters' view, from which the others can be reached.</summary>
+    public ClusterSnapshot(NodeId self, Topology topology, Ring ring)
+        : this(self, topology, ring.Voters, OwnerView.Voters, voters: null)
+    {
+        if (!topology.Regions.IsEmpty)
+        {
+            _local = new ClusterSnapshot(self, topology, ring.OfRegion(Region), OwnerView.Local, this);
+            _fallback = new ClusterSnapshot(self, topology, _local.Ring, OwnerView.Fallback, this);
+            _whole = new ClusterSnapshot(self, topology, ring.Whole, OwnerView.Whole, this);
+        }
+    }
+
+    private ClusterSnapshot(NodeId self, Topology topology, Ring ring, OwnerView view, ClusterSnapshot? voters)
+    {
+        Self = self;
+        Topology = topology;
+        Ring = ring;
+        View = view;
+        Voters = voters ?? this;
+        Region = topology.RegionOf(self);
+        StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
+        _owned = ring.OwnedWords(self).ToArray();
+    }
+
+    /// <summary>This node.</summary>
+    public NodeId Self { get; }
+
+    /// <summary>The topology, which is the same in all views.</summary>
+    public Topology Topology { get; }
+
+    /// <summary>The owners in this view.</summary>
+    public Ring Ring { get; }
+
+    /// <summary>The purpose of this view.</summary>
+    public OwnerView View { get; }
+
+    /// <summary>The name of this node's region; null without regions.</summary>
+    public string? Region { get; }
+
+    /// <summary>The view for global keys, ballots and rounds.</summary>
+    public ClusterSnapshot Voters { get; }
+
+    /// <summary>The view for local keys: the owners in this node's region.</summary>
+    public ClusterSnapshot Local => Voters._local ?? this;
+
+    /// <summary>The view for global keys whose voters are out of reach: the owners in this node's region.</summary>
+    public ClusterSnapshot Fallback => Voters._fallback ?? this;
+
+    /// <summary>The view for copies, hints, repair and floors: the owners in all regions.</summary>
+    public ClusterSnapshot Whole => Voters._whole ?? this;
 
     /// <summary>The epoch of the topology.</summary>
     public Epoch Epoch => Topology.Epoch;
@@ -16,10 +74,30 @@ internal sealed record ClusterSnapshot(NodeId Self, Topology Topology, Ring Ring
     /// True if this node may keep copies for other members. False once it is leaving and owns no slots: a copy accepted then would make its
     /// report that it has nothing left untrue, and acknowledged writes would go with the node.
     /// </summary>
-    public bool StandsIn { get; } = Topology.Member(Self) is not { Phase: MemberPhase.Leaving } || Ring.SlotsOf(Self).Length > 0;
+    public bool StandsIn { get; }
 
     /// <summary>The identity of the cluster.</summary>
     public ClusterId ClusterId => Topology.ClusterId;
+
+    /// <summary>Returns the view in which a key is served: <see cref="Local"/> or <see cref="Voters"/>.</summary>
+    public ClusterSnapshot For(Key key) => IsLocal(key.Span) ? Local : Voters;
+
+    /// <summary>True if a key has a local prefix.</summary>
+    public bool IsLocal(ReadOnlySpan<byte> key) => Topology.Regions.HasLocalKeys && Topology.Regions.LocalPrefixOf(key) is not null;
+
+    /// <summary>Returns a view of this topology.</summary>
+    public ClusterSnapshot In(OwnerView view) =>
+        view switch
+        {
+            OwnerView.Voters => Voters,
+            OwnerView.Local => Local,
+            OwnerView.Fallback => Fallback,
+            OwnerView.Whole => Whole,
+            _ => throw new ArgumentOutOfRangeException(nameof(view)),
+        };
+
+    /// <summary>True if a node is in this node's region, or the cluster has no regions.</summary>
+    public bool IsNear(NodeId node) => Region is null || Topology.RegionOf(node) == Region;
 
     /// <summary>
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed

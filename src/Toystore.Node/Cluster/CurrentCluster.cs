@@ -21,7 +21,7 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
     private volatile TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Unsettled? _unsettled;
 
-    /// <summary>The topology in force. It is on the disk before it appears here.</summary>
+    /// <summary>The topology in force, in the voters' view. It is on the disk before it appears here.</summary>
     public ClusterSnapshot Now => _now;
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
     /// <summary>
     /// Returns the number to check with <see cref="IsSince"/> for a request that began under a snapshot: 0 while that is in force.
     /// </summary>
-    public ulong SinceUnder(ClusterSnapshot begun, Slot slot) => ReferenceEquals(_now, begun) ? 0 : begun.Topology.SinceOf(slot);
+    public ulong SinceUnder(ClusterSnapshot begun, Slot slot) => ReferenceEquals(_now, begun.Voters) ? 0 : begun.Topology.SinceOf(slot);
 
     /// <summary>
     /// True if this node may store a container of a level: the cluster already uses its form, as far as this node knows. An older release
@@ -89,7 +89,7 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
         lock (_lock)
         {
             over = _unsettled;
-            _unsettled = ReferenceEquals(settled, _now)
+            _unsettled = ReferenceEquals(settled.Voters, _now)
                 ? null
                 : new Unsettled(settled.Epoch.Number, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }

@@ -21,7 +21,7 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
     /// </summary>
     public static OwnersNeeded Of(ClusterSnapshot cluster, Slot slot, int? asked = null, bool isStrict = false)
     {
-        if (cluster.Topology.StageOf(slot) == MoveStage.Settled)
+        if (cluster.Ring.StageOf(slot) == MoveStage.Settled)
         {
             var quorums = cluster.Ring.QuorumsOf(slot);
             return new OwnersNeeded(OwnerSet.First(quorums.Copies), Writes(quorums, asked, isStrict), default, 0);

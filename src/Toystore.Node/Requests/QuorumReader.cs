@@ -192,7 +192,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             }
             else if (
                 await reading is { Unknowing: false } held
-                && cluster.Topology.StageOf(slot) == MoveStage.Settled
+                && cluster.Ring.StageOf(slot) == MoveStage.Settled
                 && parts.Cluster.IsSince(slot, cluster.Topology.SinceOf(slot))
             )
             {
@@ -234,7 +234,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                             _ = _healing.BeginAsync(cluster, key, unknowing);
                         }
 
-                        return cluster.Topology.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)
+                        return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)
                             ? gathering.Reading()
                             : gathering.WithOwnPart(
                                 await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince)
@@ -319,7 +319,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
     {
         var (holders, self) = (HoldersOf(cluster, slot, read), cluster.PositionToRead(slot));
-        var areEnough = cluster.Ring.Owners(slot).Length - holders.Count >= needed && cluster.Topology.StageOf(slot) == MoveStage.Settled;
+        var areEnough = cluster.Ring.Owners(slot).Length - holders.Count >= needed && cluster.Ring.StageOf(slot) == MoveStage.Settled;
         return areEnough && (sloppy || self < 0 || !holders.Has(self)) ? holders : default;
     }
 
@@ -368,7 +368,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             read,
             holders,
             deadline,
-            onlyStale: !promised || cluster.Topology.StageOf(slot) == MoveStage.Settled,
+            onlyStale: !promised || cluster.Ring.StageOf(slot) == MoveStage.Settled,
             ordered: ordered
         );
         if (!promised)

@@ -227,7 +227,7 @@ internal sealed partial class Feed
         var (cluster, slot) = (_parts.Cluster.Now, Slot.Of(key));
         var owners = cluster.Ring.Owners(slot);
         var writes = cluster.Ring.QuorumsOf(slot).Writes;
-        return cluster.Topology.StageOf(slot) == MoveStage.Settled && owners.Contains(stream.Owner)
+        return cluster.Ring.StageOf(slot) == MoveStage.Settled && owners.Contains(stream.Owner)
             ? (writes, owners.Length - writes + 1)
             : (int.MaxValue, int.MaxValue);
     }

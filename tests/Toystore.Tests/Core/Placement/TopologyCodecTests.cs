@@ -75,7 +75,8 @@ public sealed class TopologyCodecTests
                             [],
                             Placements.Settled(table!, 3),
                             AccessSection.Empty,
-                            settings: default
+                            settings: default,
+                            RegionLayout.None
                         )!
                     );
                 },
@@ -273,9 +274,10 @@ public sealed class TopologyCodecTests
 
     private static readonly Dictionary<string, Action<SlotRow>> BadRows = new()
     {
-        ["a goal that it has already"] = row => row.Goal = [.. row.Gaining],
-        ["a move to the owners that it has"] = row => (row.Gaining, row.Begun) = ([.. row.Owners.Reverse()], [1, 1, 1]),
-        ["a stage and nowhere to go"] = row => (row.Gaining, row.Begun) = ([], [1, 1, 1]),
+        ["a goal that it has already"] = row => row.Goal = row.Gaining,
+        ["a move to the owners that it has"] = row =>
+            (row.Gaining, row.Begun) = (new OwnerList([.. row.Owners.All.Reverse()], 0), [1, 1, 1]),
+        ["a stage and nowhere to go"] = row => (row.Gaining, row.Begun) = (OwnerList.Empty, [1, 1, 1]),
         ["a move and no stage"] = row => row.Stage = MoveStage.Settled,
         ["an unknown stage"] = row => row.Stage = (MoveStage)3,
         ["one number too few"] = row => row.Begun = [1, 1, 1],
@@ -402,7 +404,8 @@ public sealed class TopologyCodecTests
                 [],
                 Placements,
                 AccessSection.Empty,
-                settings: default
+                settings: default,
+                RegionLayout.None
             );
     }
 }
