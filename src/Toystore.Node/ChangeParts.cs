@@ -68,7 +68,7 @@ internal sealed class ChangeParts
     private RoundsAnswer.Standing ReportAndCloseIfEmptied()
     {
         var (settled, (gained, stayed), state) = (Succession.Settled, _copies.Known.Standing, _basis.Seams.Store.State);
-        var owned = settled.Ring.SlotsOf(settled.Self).Length;
+        var owned = settled.Whole.Ring.SlotsOf(settled.Self).Length;
         var isEmptied = !settled.StandsIn && _copies.Hints.IsLoaded && !_copies.Hints.Any && _healing.Former.Slots().Count == 0;
         return new RoundsAnswer.Standing(
             new MoveStanding(

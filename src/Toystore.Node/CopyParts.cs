@@ -66,7 +66,7 @@ internal sealed class CopyParts
         Replica.Holds.IsBeingWritten = Replica.IsBeingWritten;
         Replica.HintStore = Hints;
         Hints.Former = async key =>
-            basis.Cluster.Now.PositionOfSelf(Slot.Of(key)) < 0
+            basis.Cluster.Now.Whole.PositionOfSelf(Slot.Of(key)) < 0
             && (!seams.Store.Trees.IsReady(Slot.Of(key)) || seams.Store.Trees.KeysOf(Slot.Of(key)) > 0)
                 ? (await Replica.ReadRecordAsync(key, CancellationToken.None)).Container
                 : Container.Empty;

@@ -39,7 +39,8 @@ internal sealed class HealingParts
             seams.Log
         )
         {
-            Patience = slot => cluster.Now.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
+            Patience = slot =>
+                cluster.Now.Whole.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
             Announce = () => Exchanges!.Spread(),
         };
         Delivery = new HintDelivery(
@@ -57,7 +58,7 @@ internal sealed class HealingParts
         );
 
         Mender = new RecordMender(
-            () => cluster.Now,
+            () => cluster.Now.Whole,
             seams.Store,
             replica,
             links,
@@ -91,7 +92,7 @@ internal sealed class HealingParts
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);
         Results = new ExchangeResults(seams.Time, Rounds.Sharing());
         Run = new ExchangeClient(
-            () => cluster.Now,
+            () => cluster.Now.Whole,
             links,
             seams.Store,
             reader,
@@ -104,7 +105,7 @@ internal sealed class HealingParts
         );
         var stillness = new Stillness(seams.Store, copies.Floors, copies.Untidy, copies.Known, copies.Mint);
         Exchanges = new ExchangeLoop(
-            () => cluster.Now,
+            () => cluster.Now.Whole,
             Run,
             Rounds,
             copies.Marks,
@@ -136,7 +137,7 @@ internal sealed class HealingParts
             seams.Log
         );
         Repairs = new RepairOrders(
-            () => cluster.Now,
+            () => cluster.Now.Whole,
             seams.Store,
             copies.Floors,
             copies.Known,

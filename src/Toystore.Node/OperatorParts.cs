@@ -150,7 +150,7 @@ internal sealed class OperatorParts
     private HybridTime? LowestFloor()
     {
         HybridTime? lowest = null;
-        foreach (var slot in _basis.Cluster.Now.Ring.SlotsOf(_basis.Self))
+        foreach (var slot in _basis.Cluster.Now.Whole.Ring.SlotsOf(_basis.Self))
         {
             var floor = _copies.Floors[slot];
             lowest = lowest < floor ? lowest : floor;

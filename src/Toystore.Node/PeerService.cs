@@ -206,7 +206,7 @@ internal sealed partial class PeerService(
         };
 
     // Null if a request about a key may be done: its slot has not changed since the topology that the sender named, and this node owns the
-    // slot, if that matters.
+    // slot in any group, if that matters.
     private static ValueTask<PeerReply>? Fence(ClusterSnapshot snapshot, in PeerCall call, Key key, bool owns) =>
         Refusal(snapshot, call, Slot.Of(key), owns) is { } refusal ? new ValueTask<PeerReply>(refusal) : null;
 
@@ -217,7 +217,7 @@ internal sealed partial class PeerService(
             return new PeerReply.StaleEpoch(snapshot.Epoch);
         }
 
-        return !owns || snapshot.Owns(slot) ? null : new PeerReply.Failed($"{snapshot.Self} does not own slot {slot}");
+        return !owns || snapshot.Whole.Owns(slot) ? null : new PeerReply.Failed($"{snapshot.Self} does not own slot {slot}");
     }
 
     // The sender knows a later topology than this node: its request is judged by that topology, or not done.

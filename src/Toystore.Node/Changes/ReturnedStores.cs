@@ -48,7 +48,7 @@ internal sealed class ReturnedStores(
     /// <summary>Offers a container to all present owners of its key.</summary>
     public async Task<OfferAnswer> OfferAsync(Key key, Container container, CancellationToken cancellationToken)
     {
-        var (now, slot) = (cluster.Now, Slot.Of(key));
+        var (now, slot) = (cluster.Now.Whole, Slot.Of(key));
         var asked = new List<Task<OfferAnswer>>();
         foreach (var owner in now.Ring.AllOwners(slot).ToArray())
         {

@@ -53,10 +53,10 @@ internal sealed class Succession(
         }
 
         var next = new ClusterSnapshot(before.Self, topology, new Ring(topology));
-        known.Follow(next.Ring);
+        known.Follow(next.Whole.Ring);
         holds.Follow(before, next);
-        var gained = SlotSet.OwnedBy(next.Ring, next.Self);
-        gained.ExceptWith(SlotSet.OwnedBy(before.Ring, before.Self));
+        var gained = SlotSet.OwnedBy(next.Whole.Ring, next.Self);
+        gained.ExceptWith(SlotSet.OwnedBy(before.Whole.Ring, before.Self));
         results.Inherit(gained);
         cluster.Follow(next);
         _wake.Set();

@@ -65,7 +65,7 @@ internal sealed class FormerCopies(
     /// </summary>
     public SlotSet Slots()
     {
-        var (now, former) = (cluster.Now, SlotSet.All());
+        var (now, former) = (cluster.Now.Whole, SlotSet.All());
         former.ExceptWith(SlotSet.OwnedBy(now.Ring, now.Self));
         var empty = store.Trees.EmptyOf(former);
         empty.ExceptWith(floors.All.Above(new SlotReadings()));
@@ -116,7 +116,7 @@ internal sealed class FormerCopies(
 
     private async Task GiveAsync(SlotSet slots)
     {
-        var now = cluster.Now;
+        var now = cluster.Now.Whole;
         var changed = SlotSet.ChangedAfter(now.Topology, _document);
         _document = now.Epoch.Number;
         foreach (var confirmed in _confirmed.Values)
@@ -143,16 +143,17 @@ internal sealed class FormerCopies(
             }
         }
 
-        var given = new SlotSet(slots.ToArray().Where(slot => IsGiven(now.Ring.Placement(slot), slot, now.Ring)));
+        var given = new SlotSet(slots.ToArray().Where(slot => now.Ring.Groups.All(group => IsGiven(group, slot))));
         if (given.Count > 0)
         {
             await DropAsync(given);
         }
     }
 
-    // True if W owners of each set have all of the slot, or all owners that are left.
-    private bool IsGiven(SlotPlacement placement, Slot slot, Ring ring)
+    // True if W owners of each of a group's sets have all of the slot, or all owners that are left.
+    private bool IsGiven(Ring ring, Slot slot)
     {
+        var placement = ring.Placement(slot);
         return HasEnough(placement.Old, placement.OldQuorums.Writes) && HasEnough(placement.New, placement.NewQuorums.Writes);
 
         bool HasEnough(ReadOnlySpan<NodeId> set, int needed)
@@ -192,5 +193,5 @@ internal sealed class FormerCopies(
 
     // False for a slot that this node has gained since the owners confirmed, as it may have new writes, and for one that it has gained and
     // lost again, as that has not been given yet.
-    private bool IsFormer(ClusterSnapshot now, Slot slot) => now.PositionOfSelf(slot) < 0 && now.Topology.SinceOf(slot) <= _document;
+    private bool IsFormer(ClusterSnapshot now, Slot slot) => !now.Whole.Owns(slot) && now.Topology.SinceOf(slot) <= _document;
 }

@@ -138,7 +138,7 @@ internal sealed class RecordMender(
     public void AddScanned(Key key)
     {
         var (ring, slot) = (cluster().Ring, Slot.Of(key));
-        if (CanBeGivenBack(ring.QuorumsOf(slot)) || ring.AllOwners(slot).Length == 1)
+        if (CanBeGivenBack(ring.Voters.QuorumsOf(slot)) || ring.AllOwners(slot).Length == 1)
         {
             Add(key);
         }
@@ -234,7 +234,7 @@ internal sealed class RecordMender(
         foreach (var key in damaged)
         {
             _stopping.Token.ThrowIfCancellationRequested();
-            if (await MendAsync(cluster(), key))
+            if (await MendAsync(cluster().Local, key))
             {
                 lock (_lock)
                 {

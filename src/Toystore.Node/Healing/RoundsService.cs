@@ -61,7 +61,7 @@ internal sealed class RoundsService
             known,
             introductions
         );
-        _rounds = new FloorRounds(cluster.Now.Ring, cluster.Now.Self, mint.Actor, marks.Margin);
+        _rounds = new FloorRounds(cluster.Now.Whole.Ring, cluster.Now.Self, mint.Actor, marks.Margin);
         _shared = _rounds.Sharing().ToDictionary(each => each.Other, each => each.Shared);
         _numbers = mint.Actor.Generation;
     }
@@ -77,7 +77,7 @@ internal sealed class RoundsService
     {
         lock (_lock)
         {
-            _rounds.Follow(cluster.Ring);
+            _rounds.Follow(cluster.Whole.Ring);
             _shared = _rounds.Sharing().ToDictionary(each => each.Other, each => each.Shared);
         }
     }
@@ -359,7 +359,7 @@ internal sealed class RoundsService
 
     private async ValueTask<RoundsAnswer> BeginAsync(NodeId from, ExchangeTerms theirs, bool isGift)
     {
-        var slots = isGift ? SlotSet.OwnedBy(_cluster.Now.Ring, _cluster.Now.Self) : SharedWith(from);
+        var slots = isGift ? SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self) : SharedWith(from);
         slots.IntersectWith(theirs.Slots);
         var mine = TermsFor(slots);
         mine = mine with { Slots = Unchanged(mine.Slots, mine, theirs) };
