@@ -132,7 +132,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         Plan.HasSoundDisks && cluster.TogetherSince is { } since && since + TimeSpan.FromSeconds(1) < command.BeganAt;
 
     /// <summary>Returns the quorums of a key's slot.</summary>
-    public Quorums QuorumsOf(Key key) => cluster.Ring.QuorumsOf(Slot.Of(key));
+    public Quorums QuorumsOf(Key key) => cluster.Ring.Voters.QuorumsOf(Slot.Of(key));
 
     /// <summary>Notes the versions in a batch that were on no disk before.</summary>
     public void Written(int node, StoreBatch batch)

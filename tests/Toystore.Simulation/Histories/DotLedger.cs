@@ -328,7 +328,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         }
 
         var count = BitOperations.PopCount(nodes);
-        var writes = cluster.Ring.QuorumsOf(Slot.Of(key)).Writes;
+        var writes = cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Writes;
         return count == 1 && writes > 1 && saysSoOfAll && saysSo && fact.Copies >= writes ? 0 : count;
     }
 

@@ -74,7 +74,7 @@ internal sealed class History
         {
             _keys.Add(
                 key,
-                history = new KeyHistory(key, () => _cluster.Ring.QuorumsOf(Slot.Of(key)), _cluster.Ring.Topology.PolicyFor(key))
+                history = new KeyHistory(key, () => _cluster.Ring.Voters.QuorumsOf(Slot.Of(key)), _cluster.Ring.Topology.PolicyFor(key))
             );
         }
 
@@ -279,7 +279,7 @@ internal sealed class History
     /// <summary>A client is about to list keys, from the first to the last.</summary>
     public ListOp BeginList(int client, int node, ListOptions options)
     {
-        var list = new ListOp(client, node, options.R ?? _cluster.Ring.QuorumsOf(default).Reads);
+        var list = new ListOp(client, node, options.R ?? _cluster.Ring.Voters.QuorumsOf(default).Reads);
         Begin(list);
         Tell(oracle => oracle.Began(list));
         return list;

@@ -19,6 +19,9 @@ internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Cha
     /// <summary>For the trace.</summary>
     public string Name { get; } = $"{from}>{to}";
 
+    /// <summary>The delay between the regions of its ends, which adds to all other delays. It is no fault.</summary>
+    public TimeSpan Distance { get; set; }
+
     /// <summary>The least that anything takes. 50 µs by default.</summary>
     public TimeSpan DelayMin { get; set; } = TimeSpan.FromMicroseconds(50);
 
@@ -108,7 +111,7 @@ internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Cha
 
     /// <summary>How long something takes now.</summary>
     public TimeSpan Delay() =>
-        DelayMin + chance.Exponential(DelayMean) + (Happens(Hiccups) ? chance.Exponential(HiccupMean) : TimeSpan.Zero);
+        Distance + DelayMin + chance.Exponential(DelayMean) + (Happens(Hiccups) ? chance.Exponential(HiccupMean) : TimeSpan.Zero);
 
     /// <summary>How much later than the others a straggler comes.</summary>
     public TimeSpan Lag() => Delay() + chance.Exponential(StragglerMean);

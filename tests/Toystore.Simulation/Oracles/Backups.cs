@@ -75,7 +75,7 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
         }
 
         // Where one copy is enough, nobody can tell an owner what its damaged record had.
-        foreach (var (slot, reason) in full.Doubts.Where(doubt => cluster.Ring.QuorumsOf(new Slot((ushort)doubt.Key)).Writes > 1))
+        foreach (var (slot, reason) in full.Doubts.Where(doubt => cluster.Ring.Voters.QuorumsOf(new Slot((ushort)doubt.Key)).Writes > 1))
         {
             cluster.Violations.Add(FailureKind.Convergence, nameof(Backups), $"At rest slot {slot} of a backup is in doubt: {reason}.");
         }

@@ -53,7 +53,7 @@ internal sealed class CartsKeepItems(IClusterUnderTest cluster) : IOracle
     {
         var options = new ReadOptions
         {
-            R = cluster.Ring.QuorumsOf(Slot.Of(cart)).Copies,
+            R = cluster.Ring.Voters.QuorumsOf(Slot.Of(cart)).Copies,
             Sloppy = false,
             Timeout = TimeSpan.FromSeconds(5),
         };

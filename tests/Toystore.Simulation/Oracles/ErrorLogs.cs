@@ -13,7 +13,7 @@ internal sealed class ErrorLogs(IClusterUnderTest cluster) : IOracle
     {
         if (
             level >= LogLevel.Error
-            && !(cluster.Ring.QuorumsOf(default).Copies == 1 && text.Contains("there is no other copy", StringComparison.Ordinal))
+            && !(cluster.Ring.Voters.QuorumsOf(default).Copies == 1 && text.Contains("there is no other copy", StringComparison.Ordinal))
         )
         {
             cluster.Violations.Add(

@@ -72,7 +72,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
     // The owner must have the hint's content. If it is a former owner, a write quorum of the current ones must have it, or hints for it.
     private void CheckThatOwnersHave(int holder, int owner, StoreKey place, Container held)
     {
-        var needed = cluster.Ring.QuorumsOf(Slot.Of(place.Key)).Writes;
+        var needed = cluster.Ring.Voters.QuorumsOf(Slot.Of(place.Key)).Writes;
         var owners = history.Ledger.OwnersOf(place.Key).Where(owner => !history.Ledger.IsRetired(owner)).ToList();
         foreach (var sibling in held.Siblings)
         {

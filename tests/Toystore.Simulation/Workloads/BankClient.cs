@@ -169,7 +169,7 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
         var options = new ReadOptions
         {
             Policy = ConflictPolicy.LastWriteWins,
-            R = world.Ring.QuorumsOf(Slot.Of(key)).Strict.Reads,
+            R = world.Ring.Voters.QuorumsOf(Slot.Of(key)).Strict.Reads,
             Sloppy = false,
         };
         var outcome = await world.AskAsync<ReadOutcome?>(node, async store => await store.GetAsync(key, options), null);

@@ -56,7 +56,7 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
             null or WriteOutcome.Unknown => (Told.Unknown, null, outcome?.ToString()),
             _ => (Told.NotDone, default(long?), outcome.ToString()),
         };
-        request.Copies = (outcome as WriteOutcome.Done)?.Copies ?? cluster.Ring.QuorumsOf(Slot.Of(counter.Key)).Writes;
+        request.Copies = (outcome as WriteOutcome.Done)?.Copies ?? cluster.Ring.Voters.QuorumsOf(Slot.Of(counter.Key)).Writes;
         history.End(counter, request);
         return request;
     }

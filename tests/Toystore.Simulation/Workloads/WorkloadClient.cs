@@ -70,7 +70,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
 
     private async Task ReadAsync(int node, Key key)
     {
-        var copies = cluster.Ring.QuorumsOf(Slot.Of(key)).Copies;
+        var copies = cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Copies;
         var options = new ReadOptions
         {
             R = OwnQuorum(copies),
@@ -94,7 +94,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             Context = seen?.Token,
             Precondition = precondition,
-            W = OwnQuorum(cluster.Ring.QuorumsOf(Slot.Of(key)).Copies),
+            W = OwnQuorum(cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Copies),
             Durability = chance.Hits(Plan.OwnDurability) ? chance.Pick([WriteDurability.Fsync, WriteDurability.Os]) : null,
             RequestId = hasRequestId ? request : null,
             Sloppy = PickSloppy(),
@@ -231,7 +231,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             Limit = limit,
             Order = limit <= 2 ? ListOrder.Name : ListOrder.Store,
-            R = chance.Hits(Plan.OwnQuorums) ? cluster.Ring.QuorumsOf(default).Copies : null,
+            R = chance.Hits(Plan.OwnQuorums) ? cluster.Ring.Voters.QuorumsOf(default).Copies : null,
             Timeout = Plan.Patience * 4,
         };
         var list = History.BeginList(number, node, options);

@@ -176,6 +176,9 @@ internal sealed record Shape
     /// <summary>Nodes beyond these, which found nothing: they join later, if at all.</summary>
     public int Joiners { get; init; }
 
+    /// <summary>The regions that the members and joiners are in; null if there are none.</summary>
+    public RegionPlan? Regions { get; private init; }
+
     /// <summary>Zones that nodes are in: 1 and more.</summary>
     public int Zones { get; init; } = 1;
 
@@ -443,11 +446,23 @@ internal sealed record Shape
         return seed < FirstElastic && seed % 11 == 10 && decidesToTheEnd ? Themes.Mix(shape, releases) : shape;
     }
 
+    /// <summary>Returns the shape with the nodes of some regions, and with the quorums that regions require.</summary>
+    public Shape In(RegionPlan regions) =>
+        this with
+        {
+            Regions = regions,
+            Members = regions.Founders,
+            Joiners = regions.Joiners.Count,
+            N = 3,
+            R = 2,
+            W = 2,
+        };
+
     /// <summary>Describes the shape in one line.</summary>
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

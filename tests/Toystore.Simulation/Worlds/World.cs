@@ -35,7 +35,7 @@ internal sealed class World : IClusterUnderTest
         (_seed, Shape) = (seed, shape);
         Loop = new EventLoop(For("order"), shape.Shuffles);
         Trace = new Trace(Loop) { Listener = listener };
-        Setup = Topologies.Of(shape) with { Keys = keys ?? KeyRing.Empty };
+        Setup = Spread(Topologies.Of(shape)) with { Keys = keys ?? KeyRing.Empty };
         Options = Topologies.OptionsOf(shape);
         Options.HintBytesMax = shape.HintBytesMax; // less than anybody may configure
         PeerOptions = new PeerOptions
@@ -57,9 +57,14 @@ internal sealed class World : IClusterUnderTest
                 Rate = 1 + (shape.DriftMax * ((2 * clocks.NextDouble()) - 1)),
                 Ahead = shape.SkewMax * ((2 * clocks.NextDouble()) - 1),
             };
-            var setup = i < shape.Members ? Setup with { Self = Setup.Topology.Members[i].Id } : Topologies.JoinerOf(shape, i);
+            var setup = i < shape.Members ? Setup with { Self = Setup.Topology.Members[i].Id } : Spread(Topologies.JoinerOf(shape, i));
             Network.Add(setup.Self, PeerDirectory.EndPointOf(setup.Member.PeerEndpoint));
             Nodes.Add(new SimulatedNode(this, i, setup, clock, new SimulatedDisk(setup.Self.ToString(), shape.Shards)));
+        }
+
+        foreach (var wire in Network.Wires.Where(wire => RegionOf(wire.From) != RegionOf(wire.To)))
+        {
+            wire.Distance = shape.Regions!.Delay;
         }
 
         Nodes.Skip(shape.Members).ToList().ForEach(joiner => joiner.Hold());
@@ -233,6 +238,14 @@ internal sealed class World : IClusterUnderTest
 
     /// <summary>Starts all nodes that nothing keeps down.</summary>
     public Task StartAllAsync() => Task.WhenAll(Nodes.Select(node => node.StartAsync()));
+
+    /// <summary>Returns the wires that lead from one region to another.</summary>
+    public IEnumerable<Wire> WiresBetween(string from, string to) =>
+        Network.Wires.Where(wire => RegionOf(wire.From) == from && RegionOf(wire.To) == to);
+
+    private string? RegionOf(NodeId node) => Shape.Regions?.RegionOf((int)node.Value - 1);
+
+    private NodeSetup Spread(NodeSetup setup) => Shape.Regions?.Spread(setup) ?? setup;
 
     private IEnumerable<QueueReading> PeerQueues(SimulatedNode node, NodeEngine engine) =>
         from other in Nodes

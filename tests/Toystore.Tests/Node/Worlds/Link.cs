@@ -37,6 +37,9 @@ internal sealed class Link
     /// <summary>What becomes of each request; delivered by default.</summary>
     public Func<PeerRequest, Passage> Rule { get; set; } = static _ => Passage.Deliver;
 
+    /// <summary>The delay between the regions of its ends, for a request and again for its reply. Healing leaves it.</summary>
+    public TimeSpan Distance { get; set; }
+
     /// <summary>How long a request is under way; no time by default.</summary>
     public Func<TimeSpan>? Delay { get; set; }
 

@@ -81,7 +81,8 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
     {
         var link = fabric[self, node];
         var state = link.Believed ?? (fabric.Listener(node) is null ? PeerState.Refusing : PeerState.Up);
-        return new PeerHealth(state, TimeSpan.FromMilliseconds(1), 0, state == PeerState.Refusing ? "Nothing listens there." : null)
+        var roundTrip = TimeSpan.FromMilliseconds(1) + (2 * link.Distance);
+        return new PeerHealth(state, roundTrip, 0, state == PeerState.Refusing ? "Nothing listens there." : null)
         {
             IsSilent = link.IsSilent,
             Version = fabric[self, node].Version,
@@ -132,7 +133,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
     private async Task<PeerReply> PassAsync(Link link, Passage passage, NodeId to, PeerCall call, CancellationToken cancellationToken)
     {
         await link.Gate;
-        await Task.Delay(link.DelayOf?.Invoke(call.Request) ?? TimeSpan.Zero, fabric.Time, CancellationToken.None);
+        await Task.Delay(link.Distance + (link.DelayOf?.Invoke(call.Request) ?? TimeSpan.Zero), fabric.Time, CancellationToken.None);
         if (passage == Passage.BreakBefore)
         {
             return new PeerReply.Lost("connection reset");
@@ -159,6 +160,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             return await NeverAsync();
         }
 
+        await Task.Delay(link.Distance, fabric.Time, CancellationToken.None);
         if (link.Delay is { } back)
         {
             await Task.Delay(back(), fabric.Time, CancellationToken.None);

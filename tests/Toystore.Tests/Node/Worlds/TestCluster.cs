@@ -12,6 +12,7 @@ using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Simulation.Scheduling;
+using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Worlds;
@@ -25,6 +26,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>The settings that the cluster is founded with; null for the defaults.</summary>
     public ClusterSettings? Settings { get; init; }
 
+    /// <summary>The regions that the members are in; null if there are none.</summary>
+    public RegionPlan? Regions { get; private init; }
+
     public Action<ToystoreOptions>? Set { get; init; }
 
     /// <summary>Where the first node publishes what it measures.</summary>
@@ -35,6 +39,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
 
     /// <summary>Changes the seams of each node.</summary>
     public Func<NodeSeams, NodeSeams> Seams { get; init; } = static seams => seams;
+
+    /// <summary>Returns the shape of a cluster with regions.</summary>
+    public static ClusterShape Of(RegionPlan regions) => new(regions.Founders) { Regions = regions, Level = ClusterLevel.Newest };
 }
 
 /// <summary>One node of a test, and what it outlives a crash with.</summary>
@@ -112,16 +119,25 @@ internal sealed class TestCluster
 
         shape.Set?.Invoke(_options);
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
-        _topology = Topologies.GetOrAdd($"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {shape.Settings} {policies}", _ =>
+        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {shape.Settings} {policies} {shape.Regions}";
+        _topology = Topologies.GetOrAdd(name, _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
-            var founded = setup!.Topology.FoundedAt(shape.Level);
+            var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(shape.Level);
             return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
         for (var i = 0; i < shape.Members; i++)
         {
             Nodes.Add(new TestNode(_topology.Members[i].Id, new NodeClock(loop), new MemoryStore()));
+        }
+
+        if (shape.Regions is { } regions)
+        {
+            foreach (var (from, to) in Pairs().Where(pair => regions.RegionOf(pair.From) != regions.RegionOf(pair.To)))
+            {
+                Link(from, to).Distance = regions.Delay;
+            }
         }
     }
 
@@ -164,10 +180,20 @@ internal sealed class TestCluster
 
     public Link Link(int from, int to) => Fabric[Nodes[from].Id, Nodes[to].Id];
 
-    /// <summary>The owners of a key, as indexes of nodes, in order.</summary>
-    public int[] OwnersOf(Key key)
+    /// <summary>Returns the indexes of a region's nodes.</summary>
+    public int[] NodesIn(string region) => _shape.Regions!.NodesIn(region);
+
+    /// <summary>Returns the links that lead from one region to another.</summary>
+    public List<Link> LinksBetween(string from, string to) =>
+        [.. NodesIn(from).SelectMany(one => NodesIn(to).Select(other => Link(one, other)))];
+
+    /// <summary>The owners of a key, as indexes of nodes, in order. With regions, these are the voters.</summary>
+    public int[] OwnersOf(Key key) => OwnersIn(region: null, key);
+
+    /// <summary>The owners of a key in a region, as indexes of nodes, in order.</summary>
+    public int[] OwnersIn(string? region, Key key)
     {
-        var ring = Nodes[0].Engine.Snapshot.Ring;
+        var ring = Nodes[0].Engine.Snapshot.Ring.OfRegion(region);
         return [.. ring.Owners(Slot.Of(key)).ToArray().Select(owner => Nodes.FindIndex(node => node.Id == owner))];
     }
 
@@ -290,6 +316,9 @@ internal sealed class TestCluster
         };
 
     public static Value Value(string text) => new(Encoding.UTF8.GetBytes(text));
+
+    private IEnumerable<(int From, int To)> Pairs() =>
+        Enumerable.Range(0, Nodes.Count).SelectMany(from => Enumerable.Range(0, Nodes.Count).Select(to => (from, to)));
 
     private async Task BootAsync(TestNode it, int node)
     {
