@@ -54,7 +54,7 @@ internal sealed partial class PeerService
                 ? new ValueTask<PeerReply>(refusal)
                 : jobs.Leader.AnswerAsync(run, role, snapshot.Topology.SinceOf(run.Slot), call.Deadline),
             PeerRequest.CoordinateWrite write => Fence(snapshot, call, write.Key, owns: false)
-                ?? CoordinateAsync(snapshot, write, role, call.Deadline),
+                ?? CoordinateAsync(snapshot, write, role, call),
             PeerRequest.Votes { Kind: VoteKind.Yield or VoteKind.Lend } votes => jobs.Leader.Leads.AnswerAsync(votes, call.Deadline),
             _ => jobs.Voting.Voter.AnswerAsync((PeerRequest.Votes)request),
         };
@@ -62,18 +62,23 @@ internal sealed partial class PeerService
     private async ValueTask<PeerReply> CoordinateAsync(
         ClusterSnapshot snapshot,
         PeerRequest.CoordinateRead read,
-        Deadline deadline,
+        PeerCall call,
         CancellationToken cancellationToken
-    ) => new PeerReply.Read(await requests.Coordinator.ReadAsync(snapshot, read.Key, read.Options, deadline, cancellationToken));
+    )
+    {
+        var view = snapshot.ForClientOf(call.From, read.Key, read.FallsBack);
+        return new PeerReply.Read(await requests.Coordinator.ReadAsync(view, read.Key, read.Options, call.Deadline, cancellationToken));
+    }
 
     private async ValueTask<PeerReply> CoordinateAsync(
         ClusterSnapshot snapshot,
         PeerRequest.CoordinateWrite write,
         LeaderRole role,
-        Deadline deadline
+        PeerCall call
     )
     {
         var (key, value, options) = write;
+        var (view, deadline) = (snapshot.ForClientOf(call.From, key, write.FallsBack), call.Deadline);
         var refused =
             options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
             : requests.Coordinator.CanStore(value) ? null
@@ -81,7 +86,7 @@ internal sealed partial class PeerService
         var (outcome, redirect) =
             refused is not null ? (refused, null)
             : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
-            : (await requests.Coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline), null);
+            : (await requests.Coordinator.CoordinateWriteAsync(view, key, value, options, deadline), null);
         return redirect is not null ? new PeerReply.Redirected(redirect)
             : outcome is null ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
             : new PeerReply.Written(outcome);

@@ -119,6 +119,7 @@ internal sealed partial class PeerService
             if (
                 many.Each[index] is PeerRequest.CoordinateWrite { IsPlain: true } write
                 && Fence(snapshot, call, write.Key, owns: true) is null
+                && snapshot.ForClientOf(call.From, write.Key, fallsBack: false) == snapshot.For(write.Key)
                 && batch.TryWrite(write.Key, write.Value!.Value.Bytes, write.Value.Value.ExpiresAt, order: write.Options.Order)
             )
             {

@@ -175,7 +175,7 @@ internal sealed partial class PeerService(
             PeerRequest.Store write => Fence(snapshot, call, write.Key, owns: true)
                 ?? StoreAsync(write, snapshot.Topology.SinceOf(Slot.Of(write.Key))),
             PeerRequest.CoordinateRead read => Fence(snapshot, call, read.Key, owns: false)
-                ?? CoordinateAsync(snapshot, read, call.Deadline, cancellationToken),
+                ?? CoordinateAsync(snapshot, read, call, cancellationToken),
 
             // Any member may stand in for owners that cannot be reached, unless only owners count for the write.
             PeerRequest.CoordinateWrite write => Fence(
@@ -183,7 +183,7 @@ internal sealed partial class PeerService(
                 call,
                 write.Key,
                 owns: write.Options.DependsOnValue || write.Options.Sloppy == false
-            ) ?? CoordinateAsync(snapshot, write, LeaderRole.Owner, call.Deadline),
+            ) ?? CoordinateAsync(snapshot, write, LeaderRole.Owner, call),
             PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
             PeerRequest.HoldKey hold => Fence(snapshot, call, hold.Key, owns: true) ?? HoldAsync(snapshot, call, hold),
             PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? jobs.Local.AnswerAsync(scan),

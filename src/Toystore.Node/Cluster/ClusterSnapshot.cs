@@ -82,6 +82,16 @@ internal sealed class ClusterSnapshot
     /// <summary>Returns the view in which a key is served: <see cref="Local"/> or <see cref="Voters"/>.</summary>
     public ClusterSnapshot For(Key key) => IsLocal(key.Span) ? Local : Voters;
 
+    /// <summary>Returns the view in which this node coordinates a request of another node, which counts that node's group.</summary>
+    public ClusterSnapshot ForClientOf(NodeId node, Key key, bool fallsBack) =>
+        Region is null ? this : For(key, fallsBack, Topology.RegionOf(node));
+
+    /// <summary>Returns the view of a newer topology in which a request goes on. Its key may have become local or global.</summary>
+    public ClusterSnapshot ContinueIn(ClusterSnapshot newer, Key key) =>
+        View == OwnerView.Whole ? newer.Whole
+        : View == OwnerView.Voters ? newer.For(key)
+        : newer.For(key, View == OwnerView.Fallback, Ring.Region);
+
     /// <summary>True if a key has a local prefix.</summary>
     public bool IsLocal(ReadOnlySpan<byte> key) => Topology.Regions.HasLocalKeys && Topology.Regions.LocalPrefixOf(key) is not null;
 
@@ -122,11 +132,14 @@ internal sealed class ClusterSnapshot
     /// <summary>True if all Redis commands share one order while their keys have a majority.</summary>
     public bool HasOneOrder => Topology.Level.Number >= ClusterLevel.OfOneOrder;
 
+    /// <summary>True if plain requests in this view respect the holds of rounds. Only voters have holds.</summary>
+    public bool UsesHolds => HasOneOrder && View == OwnerView.Voters;
+
     /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
     public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All;
 
-    /// <summary>True if Redis clients get neither fallbacks nor stale reads.</summary>
-    public bool RefusesWithoutMajority => Topology.Settings.WithoutMajority == WithoutMajority.Refuse;
+    /// <summary>True if Redis clients get neither fallbacks nor stale reads. Local keys have no order that this could protect.</summary>
+    public bool RefusesWithoutMajority => Topology.Settings.WithoutMajority == WithoutMajority.Refuse && View != OwnerView.Local;
 
     /// <summary>True if this node owns a slot in any stage of a move.</summary>
     public bool Owns(Slot slot) => _owned.Length > 0 ? (_owned[slot.Index >> 6] & (1UL << slot.Index)) != 0 : PositionOfSelf(slot) >= 0;
@@ -170,6 +183,13 @@ internal sealed class ClusterSnapshot
     /// that waited for the given one then has to look again.
     /// </summary>
     public bool HasReached(Epoch epoch) => Epoch.Lineage != epoch.Lineage || Epoch.Number >= epoch.Number;
+
+    // Only a region that lacks owners of its own has requests coordinated elsewhere, so the views of other regions are not kept.
+    private ClusterSnapshot For(Key key, bool fallsBack, string? region)
+    {
+        var own = fallsBack && !IsLocal(key.Span) ? Fallback : For(key);
+        return own == Voters || region == Region ? own : new ClusterSnapshot(Self, Topology, Ring.OfRegion(region), own.View, Voters);
+    }
 
     // The nodes of a topology are its members and any removed nodes that it still names as owners.
     private bool NamesRemoved => Topology.Owners.Nodes.Length > Topology.Members.Length;

@@ -219,7 +219,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         Distribute(first, requests.Length, reply);
         if (this[first].Reply is PeerReply.HeldDigest or PeerReply.LastWrite)
         {
-            parts.Hedging.Observe(sent);
+            parts.HedgingIn(cluster).Observe(sent);
         }
 
         End();

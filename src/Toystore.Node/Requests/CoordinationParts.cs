@@ -26,6 +26,8 @@ internal sealed record CoordinationParts(
     TimeProvider Time
 )
 {
+    private readonly Hedging _hedgingInRegion = new(Time);
+
     /// <summary>The measure of the time that clients' requests take, which limits background work.</summary>
     public Foreground Foreground { get; init; } = new(Time);
 
@@ -85,4 +87,7 @@ internal sealed record CoordinationParts(
     /// </summary>
     public ValueTask<ClusterSnapshot?> LearnAsync(Newer newer, Deadline deadline) =>
         Cluster.LearnAsync(newer.At, newer.Epoch, deadline, Wheel);
+
+    /// <summary>Returns the hedging for the owners of a view. Distant voters must not slow that of a region (regions.md, rule 4).</summary>
+    public Hedging HedgingIn(ClusterSnapshot cluster) => cluster.View is OwnerView.Local or OwnerView.Fallback ? _hedgingInRegion : Hedging;
 }

@@ -251,6 +251,7 @@ internal sealed partial class Coordinator
             && await MayGoOnAsync(request, store, newer)
         )
         {
+            newer = request.Cluster.ContinueIn(newer, request.Key);
             request = request with
             {
                 Cluster = newer,

@@ -65,7 +65,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
                 return reading.Failure(needed);
             }
 
-            cluster = newer;
+            cluster = cluster.ContinueIn(newer, key);
+            options = options.IsOrdered && !cluster.UsesHolds ? options with { IsOrdered = false } : options;
         }
     }
 
@@ -107,7 +108,16 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         // A batch uses the key's policy to decide what a write replaces.
         if (
             (!replaces || policy == ConflictPolicy.Replace)
-            && await Singles.TryAsync(key, value, seen, isLastWrite || replaces ? Coverage.All : Coverage.Seen, options, order, deadline)
+            && await Singles.TryAsync(
+                cluster,
+                key,
+                value,
+                seen,
+                isLastWrite || replaces ? Coverage.All : Coverage.Seen,
+                options,
+                order,
+                deadline
+            )
                 is { } batched
         )
         {

@@ -98,7 +98,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
         if (!Step())
         {
-            parts.Wheel.Schedule(this, parts.Hedging.Moment(_half));
+            parts.Wheel.Schedule(this, parts.HedgingIn(cluster).Moment(_half));
             while (!Step())
             {
                 await WaitAsync();
@@ -145,7 +145,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             // Asks one more owner if the budget allows it, and all others once half of the remaining time has gone.
             _spare =
                 _isHedged ? OwnerSet.OwnersMax
-                : parts.Hedging.TrySpend() ? 1
+                : parts.HedgingIn(cluster).TrySpend() ? 1
                 : 0;
             _isOver = _half.HasPassed(parts.Time);
             if (!_isOver)
@@ -280,7 +280,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
         if (last is not null)
         {
-            parts.Hedging.Observe(sent);
+            parts.HedgingIn(cluster).Observe(sent);
         }
 
         Signal();

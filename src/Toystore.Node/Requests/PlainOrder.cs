@@ -24,7 +24,7 @@ internal static class PlainOrder
     public const ulong NoNotice = 2;
 
     /// <summary>True if plain requests of a slot respect holds.</summary>
-    public static bool AppliesTo(ClusterSnapshot cluster, Slot slot) => cluster.HasOneOrder && cluster.Ring.QuorumsOf(slot).Overlap;
+    public static bool AppliesTo(ClusterSnapshot cluster, Slot slot) => cluster.UsesHolds && cluster.Ring.QuorumsOf(slot).Overlap;
 
     /// <summary>True if plain requests of a key respect holds. Those of a counter that merges do not.</summary>
     public static bool AppliesTo(ClusterSnapshot cluster, Slot slot, Key key) =>

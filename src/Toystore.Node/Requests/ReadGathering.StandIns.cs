@@ -16,6 +16,15 @@ internal sealed partial class ReadGathering
     private int CountStandIns(OwnerSet removed)
     {
         var others = _cluster.Topology.Members.Length - _cluster.Ring.AllOwners(_slot).Length + removed.Count;
+        if (_cluster.Region is not null)
+        {
+            others = 0;
+            foreach (var member in _cluster.Topology.Members)
+            {
+                others += _cluster.Ring.IsStandIn(_slot, member.Id) ? 1 : 0;
+            }
+        }
+
         return Math.Min(others, OwnerSet.OwnersMax - _owners);
     }
 

@@ -113,7 +113,7 @@ internal sealed partial class ReadGathering : Gathering
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadState> DecideAsync()
     {
-        _parts.Hedging.Earn();
+        _parts.HedgingIn(_cluster).Earn();
         if (_self >= 0)
         {
             Ask(_self, container: true);
@@ -123,7 +123,7 @@ internal sealed partial class ReadGathering : Gathering
         if (state is ReadState.Pending or ReadState.NeedsContainers)
         {
             Hold();
-            _parts.Wheel.Schedule(this, _parts.Hedging.Moment(_deadline));
+            _parts.Wheel.Schedule(this, _parts.HedgingIn(_cluster).Moment(_deadline));
             while (state is ReadState.Pending or ReadState.NeedsContainers)
             {
                 await WaitAsync();
@@ -291,7 +291,7 @@ internal sealed partial class ReadGathering : Gathering
         if (enough && _hedgeDue)
         {
             _hedgeDue = false;
-            enough = !_isLate && !_parts.Hedging.TrySpend();
+            enough = !_isLate && !_parts.HedgingIn(_cluster).TrySpend();
             if (!enough)
             {
                 _parts.Counters.CountHedge();
@@ -446,7 +446,7 @@ internal sealed partial class ReadGathering : Gathering
 
         if (reply is PeerReply.Held or PeerReply.HeldDigest)
         {
-            _parts.Hedging.Observe(sent);
+            _parts.HedgingIn(_cluster).Observe(sent);
         }
 
         if (

@@ -25,7 +25,7 @@ internal sealed partial class RequestBatch
     public Reply? TryRun(Words request, RecordCommand run, out bool isFound)
     {
         isFound = false;
-        if (!request.TryKey(1, out var key) || !Takes(key, out var slot) || !_cluster!.HasOneOrder || !_cluster.Owns(slot))
+        if (!request.TryKey(1, out var key) || !Takes(key, out var slot) || !_cluster!.UsesHolds || !_cluster.Owns(slot))
         {
             return Leave<Reply?>(null);
         }

@@ -44,6 +44,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     private ClusterSnapshot? _cluster; // null before the first request
     private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
     private UnixTime _now;
+    private bool _usesHolds;
     private long _forwardedBytes;
     private int _readsToSkip;
     private int _questionsBefore; // in the last batch
@@ -89,7 +90,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             needed > 2
             || !parts.Replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), _now, buffer, out var shown, out var digest)
             || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(_cluster, slot))
-            || (_cluster.HasOneOrder && parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, slot, key), watch) != HoldState.Free)
+            || (_usesHolds && parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, slot, key), watch) != HoldState.Free)
             || !MayAsk(needed, slot, needed < 2 ? key : Key.From(key.Span.ToArray()), wantsDigest: true, out var question)
         )
         {
@@ -214,7 +215,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         var (question, digest) = _reads[read];
         if (_reads[read].Value is >= 0 and var value)
         {
-            if (_questions![value].Reply is not PeerReply.HeldValue { Hold: HoldState.Free } shown)
+            if (_questions![value].Reply is not PeerReply.HeldValue shown || !IsFree(shown))
             {
                 return false;
             }
@@ -223,15 +224,15 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         }
 
         return question == NoQuestion
-            || (_questions!.Confirms(question, digest) && _questions[question].Reply is PeerReply.HeldDigest { Hold: HoldState.Free });
+            || (_questions!.Confirms(question, digest) && _questions[question].Reply is PeerReply.HeldDigest held && IsFree(held));
     }
 
     /// <summary>Returns the digest of the versions that a confirmed read has found.</summary>
     public ulong VersionOf(int read) =>
         _reads[read].Value == NoQuestion ? _reads[read].Digest : ((PeerReply.HeldValue)_questions![_reads[read].Value].Reply!).Digest;
 
-    /// <summary>True if the cluster orders plain requests with all others.</summary>
-    public bool HasOneOrder => parts.Cluster.Now.HasOneOrder;
+    /// <summary>True if the requests that have joined are ordered with all others. Those for local keys are not.</summary>
+    public bool HasOneOrder => _usesHolds;
 
     /// <summary>
     /// Returns true if the read with this index fetched its value from another owner. <paramref name="value"/> is valid only if the read is
@@ -273,7 +274,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         if (_questions is { } questions)
         {
             questions.Send(deadline);
-            await questions.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time));
+            await questions.UntilAsync(Deadline.After(parts.HedgingIn(cluster).PatienceOfBatch, parts.Time));
         }
 
         if (_writes.HaveOtherOwners)
@@ -287,6 +288,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         await (_forwarded?.UntilAsync(deadline) ?? default);
     }
+
+    private bool IsFree(PeerReply.OfCopy copy) => copy.Hold == HoldState.Free || !_usesHolds;
 
     // An empty batch drops its snapshot, so that the next request uses the current topology.
     private T Leave<T>(T refusal)
@@ -358,7 +361,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             return false;
         }
 
-        if (order == WriteOrder.Preferred && _cluster.HasOneOrder && OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0)
+        if (order == WriteOrder.Preferred && _usesHolds && OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0)
         {
             order = WriteOrder.Expected;
         }
@@ -420,7 +423,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         public int Value { get; init; } = NoQuestion;
     }
 
-    // True if the slot of a key is not about to move, and nothing keeps this node from answering now.
+    // True if the slot of a key is not about to move, and nothing keeps this node from answering now. The first key picks the view.
     private bool Takes(Key key, out Slot slot)
     {
         slot = Slot.Of(key);
@@ -436,13 +439,14 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
                 return false;
             }
 
-            _cluster = parts.Cluster.Now;
+            _cluster = parts.Cluster.Now.For(key);
+            _usesHolds = _cluster.UsesHolds;
             _peers.Clear();
             Began = parts.Time.GetTimestamp();
             _now = UnixTime.From(parts.Time.GetUtcNow());
         }
 
-        return _cluster.Ring.IsSettled(slot);
+        return _cluster.Ring.IsSettled(slot) && _cluster.For(key) == _cluster;
     }
 }
 

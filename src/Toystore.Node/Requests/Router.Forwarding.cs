@@ -28,6 +28,11 @@ internal sealed partial class Router
         var slot = Slot.Of(key);
         options =
             options.IsOfRedis && snapshot.RefusesWithoutMajority ? options with { Order = WriteOrder.Required, Sloppy = false } : options;
+        if (options.DependsOnValue && snapshot.View == OwnerView.Local)
+        {
+            return new WriteOutcome.Invalid(LocalKeyRefusal.For(snapshot.Topology.Regions.LocalPrefixOf(key.Span)!));
+        }
+
         if (options.DependsOnValue)
         {
             var began = parts.Time.GetTimestamp();
@@ -114,7 +119,7 @@ internal sealed partial class Router
             var reply = await parts.Peers.CallAsync(
                 node,
                 snapshot.EpochOf(slot),
-                new PeerRequest.CoordinateRead(key, options),
+                new PeerRequest.CoordinateRead(key, options) { FallsBack = snapshot.View == OwnerView.Fallback },
                 until,
                 cancellationToken
             );
@@ -125,7 +130,7 @@ internal sealed partial class Router
 
             if (await FollowAsync(snapshot, node, reply, deadline) is { } newer)
             {
-                return await ReadAsync(newer, key, options, deadline, cancellationToken);
+                return await ReadAsync(snapshot.ContinueIn(newer, key), key, options, deadline, cancellationToken);
             }
 
             detail = $"{node}: {Describe(reply)}";
@@ -306,6 +311,7 @@ internal sealed partial class Router
     )
     {
         var isLate = deadline.HasPassed(parts.Time);
+        write = snapshot.View == OwnerView.Fallback ? write with { FallsBack = true } : write;
         var reply = await SendWriteAsync(snapshot, new LeaderChoice { Node = node }, write, deadline, givesUp: false);
         if (await FollowAsync(snapshot, node, reply, deadline) is not null)
         {

@@ -66,7 +66,7 @@ internal sealed partial class Router
         WriteOutcome? refused
     )
     {
-        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.HasOneOrder && parts.ReachesMajority(snapshot, slot))
+        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && parts.ReachesMajority(snapshot, slot))
         {
             var outcome = await ForwardWriteAsync(
                 snapshot,
@@ -93,6 +93,11 @@ internal sealed partial class Router
     private async ValueTask<WriteOutcome?> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
     {
         var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
+        if (snapshot.IsLocal(key.Span))
+        {
+            return null;
+        }
+
         var outcome = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
         if (outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
         {

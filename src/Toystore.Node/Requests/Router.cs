@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -31,6 +32,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private static readonly ListOptions DefaultList = new();
     private readonly int[] _windowedWrites = new int[Slot.Count]; // the conditional writes under way, by slot
     private int _underway;
+    private int _localUnderway; // apart, so that requests which wait for distant voters cannot use up the limit
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -48,14 +50,16 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             return request.End(new ReadOutcome.Invalid(problem));
         }
 
-        if (!TryEnter())
+        var snapshot = parts.Cluster.Now.For(key);
+        var isLocal = snapshot.View == OwnerView.Local;
+        if (!TryEnter(isLocal))
         {
             return request.End(new ReadOutcome.Overloaded(RetryAfter));
         }
 
         try
         {
-            options = options.IsOrdered ? OptionsOfRedis(parts.Cluster.Now, key, options) : options;
+            options = options.IsOrdered ? OptionsOfRedis(snapshot, key, options) : options;
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
             var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
@@ -63,8 +67,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             var outcome =
                 parts.Doubt is { } doubt
                     ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
-                : options.IsOrdered ? await ReadInOrderAsync(parts.Cluster.Now, key, options, deadline, cancellationToken)
-                : await ReadAsync(parts.Cluster.Now, key, options, deadline, cancellationToken);
+                : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
+                : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
             if (
                 acceptsStale
                 && outcome is ReadOutcome.Unavailable
@@ -73,7 +77,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             )
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
-                outcome = await coordinator.ReadStaleAsync(parts.Cluster.Now, key, options, end, cancellationToken) ?? outcome;
+                snapshot = snapshot.ContinueIn(parts.Cluster.Now, key);
+                outcome = await coordinator.ReadStaleAsync(snapshot, key, options, end, cancellationToken) ?? outcome;
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -86,7 +91,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         }
         finally
         {
-            Leave();
+            Leave(isLocal);
         }
     }
 
@@ -129,7 +134,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             return request.End(new ListOutcome.Invalid(problem));
         }
 
-        if (!TryEnter())
+        var isLocal = parts.Cluster.Now.IsLocal(options.Prefix.Span);
+        if (!TryEnter(isLocal))
         {
             return request.End(new ListOutcome.Overloaded(RetryAfter));
         }
@@ -153,15 +159,22 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         }
         finally
         {
-            Leave();
+            Leave(isLocal);
         }
     }
 
     /// <summary>The number of requests that have not ended.</summary>
-    public int Underway => Volatile.Read(ref _underway);
+    public int Underway => UnderwayFor(isLocal: false) + UnderwayFor(isLocal: true);
+
+    /// <summary>Returns the number of requests for local or for global keys that have not ended. Each kind has its own limit.</summary>
+    public int UnderwayFor(bool isLocal) => Volatile.Read(ref CounterOf(isLocal));
 
     /// <summary>Returns the lengths of the queues of clients' requests.</summary>
-    public IEnumerable<QueueReading> Queues() => [new("requests of clients", Underway, parts.Limits.RequestsMax), .. coordinator.Queues()];
+    public IEnumerable<QueueReading> Queues() =>
+        [
+            new("requests of clients", Math.Max(UnderwayFor(isLocal: false), UnderwayFor(isLocal: true)), parts.Limits.RequestsMax),
+            .. coordinator.Queues(),
+        ];
 
     // A write cannot be cancelled: a client that stops waiting does not know how it ends, and the owners do not stop.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -188,7 +201,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             return request.End(RequestRules.TooLarge(bytes, parts.Limits.ValueBytesMax));
         }
 
-        if (!TryEnter())
+        var isLocal = parts.Cluster.Now.IsLocal(key.Span);
+        if (!TryEnter(isLocal))
         {
             return request.End(
                 new WriteOutcome.NotDone(
@@ -199,7 +213,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         }
 
         // A caller that names a timeout wants its answer by then.
-        var windowed = options is { DependsOnValue: true, Timeout: null } ? Slot.Of(key) : default(Slot?);
+        var windowed = options is { DependsOnValue: true, Timeout: null } && !isLocal ? Slot.Of(key) : default(Slot?);
         var place = default(WorkWindow.Place);
         var hasSucceeded = false;
         try
@@ -216,13 +230,13 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
             var outcome = parts.Doubt is { } doubt
                 ? Refusals.Transient(doubt)
-                : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
+                : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
             while (outcome is null)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
                 outcome = deadline.HasPassed(parts.Time)
                     ? Refusals.Transient("The owners of the key changed, and the request timed out; nothing was written.")
-                    : await RouteWriteAsync(parts.Cluster.Now, key, value, options, deadline);
+                    : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
             }
 
             hasSucceeded = outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
@@ -241,7 +255,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             parts.Window.Leave(place, hasSucceeded);
-            Leave();
+            Leave(isLocal);
         }
     }
 
@@ -271,17 +285,19 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             : null;
 
     /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
-    public bool TryEnter()
+    public bool TryEnter(bool isLocal = false)
     {
-        if (Interlocked.Increment(ref _underway) <= parts.Limits.RequestsMax)
+        if (Interlocked.Increment(ref CounterOf(isLocal)) <= parts.Limits.RequestsMax)
         {
             return true;
         }
 
-        Interlocked.Decrement(ref _underway);
+        Interlocked.Decrement(ref CounterOf(isLocal));
         return false;
     }
 
     /// <summary>Ends a request that <see cref="TryEnter"/> has counted.</summary>
-    public void Leave() => Interlocked.Decrement(ref _underway);
+    public void Leave(bool isLocal = false) => Interlocked.Decrement(ref CounterOf(isLocal));
+
+    private ref int CounterOf(bool isLocal) => ref isLocal ? ref _localUnderway : ref _underway;
 }

@@ -11,7 +11,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write of this node for another
-/// coordinator, which may hang. And a full disk takes only a batch that has nothing but deletes.
+/// coordinator, which may hang. And a full disk takes only a batch that has nothing but deletes. Local keys have batches of their
+/// own, too (regions.md, rule 4).
 /// <para>
 /// A batch that waits for the disk or for other nodes costs about as much as fifteen requests. So while eight or more requests of its kind
 /// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
@@ -48,9 +49,9 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     /// calls <see cref="Batch.EndAsync"/> before it awaits anything else. <paramref name="within"/>: the request's deadline; null for the
     /// default timeout. Sharing a batch shortens it by at most a sixteenth.
     /// </summary>
-    public Batch? Open(Kind kind, Deadline? within = null)
+    public Batch? Open(Kind kind, Deadline? within = null, bool isLocal = false)
     {
-        var lane = (_lanes ??= new Lanes())[kind];
+        var lane = (_lanes ??= new Lanes())[kind, isLocal];
         while (lane.Open is { } open && (open.IsFull || open.Owner != this || !open.TryShare(within)))
         {
             open.Close();
@@ -70,13 +71,13 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     /// <summary>The batches that a thread has begun.</summary>
     private sealed class Lanes
     {
-        private readonly Lane[] _byKind = [new(), new(), new(), new(), new(), new()];
+        private readonly Lane[] _byKind = [.. Enumerable.Range(0, 2 * Enum.GetValues<Kind>().Length).Select(static _ => new Lane())];
         private readonly Action _endRound;
         private bool _isDue; // true while the loop is to call EndRound
 
         public Lanes() => _endRound = EndRound;
 
-        public Lane this[Kind kind] => _byKind[(int)kind];
+        public Lane this[Kind kind, bool isLocal] => _byKind[(2 * (int)kind) + (isLocal ? 0 : 1)];
 
         /// <summary>Schedules the open batches to end with the current loop iteration. Returns false if the thread is not in one.</summary>
         public bool TryEndWithRound() => SocketLoop.IsInRound && (_isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound));

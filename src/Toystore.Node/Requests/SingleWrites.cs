@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -21,6 +22,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     /// batch. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
     /// </summary>
     public ValueTask<WriteOutcome?> TryAsync(
+        ClusterSnapshot cluster,
         Key key,
         Value? value,
         VersionVector seen,
@@ -31,21 +33,26 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
     )
     {
         // Values that need no context come from the Redis endpoint, which has tried them in its own batches. A delete without a context has
-        // to read first. A sampled write needs spans of its own.
+        // to read first. A sampled write needs spans of its own. A batch serves a key only in its usual view.
         if (
             !parts.BatchesSingleWrites
+            || cluster != cluster.For(key)
             || Spans.Current is not null
             || (value is null ? covers == Coverage.Seen && options.Context is null : options.OmitsContext)
             || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
             || options is not { W: null, RequestId: null, Sloppy: not false, Order: not WriteOrder.Required }
-            || parts.Hedging.PatienceOfBatch > deadline.Remaining(parts.Time) / 4
+            || parts.HedgingIn(cluster).PatienceOfBatch > deadline.Remaining(parts.Time) / 4
         )
         {
             return default;
         }
 
         var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
-        var batch = batches.Open(value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites, deadline)!;
+        var batch = batches.Open(
+            value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites,
+            deadline,
+            isLocal: cluster.View == OwnerView.Local
+        )!;
         if (
             batch.Requests.TryWrite(
                 key,

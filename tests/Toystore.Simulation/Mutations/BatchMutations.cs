@@ -107,7 +107,7 @@ internal static class BatchMutations
             new(
                 "batch-writes-old-owner-only",
                 "A batch writes a slot that moves at the only owner that answers reads.",
-                new Edit(Batch, "return _cluster.Ring.IsSettled(slot);", "return IsPlanted || _cluster.Ring.IsSettled(slot);")
+                new Edit(Batch, "return _cluster.Ring.IsSettled(slot)", "return (IsPlanted || _cluster.Ring.IsSettled(slot))")
             ),
             new(
                 "batch-writes-anywhere",

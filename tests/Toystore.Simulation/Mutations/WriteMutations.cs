@@ -114,8 +114,8 @@ internal static class WriteMutations
             "A node takes any number of requests at once.",
             new Edit(
                 Router,
-                "if (Interlocked.Increment(ref _underway) <= parts.Limits.RequestsMax)",
-                "if (Interlocked.Increment(ref _underway) <= (IsPlanted ? int.MaxValue : parts.Limits.RequestsMax))"
+                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= parts.Limits.RequestsMax)",
+                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= (IsPlanted ? int.MaxValue : parts.Limits.RequestsMax))"
             )
         ),
     ];

@@ -11,6 +11,9 @@ internal abstract partial record PeerRequest
     /// <summary>Has a read coordinated for a client of the sender. Answered by <see cref="PeerReply.Read"/>.</summary>
     public sealed record CoordinateRead(Key Key, ReadOptions Options) : PeerRequest
     {
+        /// <summary>True if the key is to be served in the sender's region, although it is global (regions.md, rule 3).</summary>
+        public bool FallsBack { get; init; }
+
         internal override FrameType Type => FrameType.CoordinateRead;
 
         internal override long PayloadBound => Key.Length + 32;
@@ -21,9 +24,14 @@ internal abstract partial record PeerRequest
         {
             to.Key(Key);
             OutcomeCodec.Write(to, Options);
+            if (FallsBack)
+            {
+                to.Bool(true);
+            }
         }
 
-        internal static PeerRequest Parse(ref ByteReader from) => new CoordinateRead(from.Key(), OutcomeCodec.ReadOptions(ref from));
+        internal static PeerRequest Parse(ref ByteReader from) =>
+            new CoordinateRead(from.Key(), OutcomeCodec.ReadOptions(ref from)) { FallsBack = !from.IsAtEnd && from.Bool() };
     }
 
     /// <summary>
@@ -33,6 +41,8 @@ internal abstract partial record PeerRequest
     {
         /// <summary>The options of writes that may be carried out together, where the last write wins.</summary>
         public static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins };
+
+        private const int FallsBackFlag = 16;
 
         private static readonly WriteOptions PlainExpected = Plain with { Order = WriteOrder.Expected };
         private static readonly WriteOptions PlainRequired = Plain with { Order = WriteOrder.Required };
@@ -46,8 +56,11 @@ internal abstract partial record PeerRequest
                 _ => Plain,
             };
 
+        /// <inheritdoc cref="CoordinateRead.FallsBack"/>
+        public bool FallsBack { get; init; }
+
         /// <summary>True if the write may be carried out together with others.</summary>
-        public bool IsPlain => Options == PlainIn(Options.Order) && Value is { ContentType: null, ContentEncoding: null };
+        public bool IsPlain => !FallsBack && Options == PlainIn(Options.Order) && Value is { ContentType: null, ContentEncoding: null };
 
         internal override FrameType Type => FrameType.CoordinateWrite;
 
@@ -75,7 +88,7 @@ internal abstract partial record PeerRequest
                 OutcomeCodec.Write(to, value);
             }
 
-            to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1)));
+            to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1) | (FallsBack ? FallsBackFlag : 0)));
             if (Options.Update is { } update)
             {
                 UpdateCodec.Write(to, update);
@@ -87,9 +100,14 @@ internal abstract partial record PeerRequest
             var key = from.Key();
             var options = OutcomeCodec.WriteOptions(ref from);
             Value? value = from.Bool() ? OutcomeCodec.Value(ref from) : null;
-            var flags = from.U8(max: ((int)WriteOrder.None << 1) | 1);
-            options = flags > 1 ? options with { Order = (WriteOrder)(flags >> 1) } : options;
-            return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options);
+            var flags = from.U8();
+            var order = (WriteOrder)((flags & ~FallsBackFlag) >> 1);
+            from.Require(order <= WriteOrder.None);
+            options = order != WriteOrder.Preferred ? options with { Order = order } : options;
+            return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options)
+            {
+                FallsBack = (flags & FallsBackFlag) != 0,
+            };
         }
     }
 }
