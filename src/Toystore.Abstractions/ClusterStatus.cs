@@ -246,6 +246,10 @@ public sealed record NodeStatus(
     /// <summary>The hints that the node keeps for other owners, by owner; null while the node still counts them after a start.</summary>
     public IReadOnlyList<HintStatus>? Hints { get; init; }
 
+    /// <summary>The writes that the node still owes each other region; null without regions, or while it counts its hints.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RegionLag>? Lag { get; init; }
+
     /// <summary>Hints delivered since the start.</summary>
     public long HintsDelivered { get; init; }
 

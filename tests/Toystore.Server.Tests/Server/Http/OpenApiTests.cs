@@ -176,6 +176,7 @@ public sealed class OpenApiTests
                 ("ScrubProgress", typeof(ScrubProgress)),
                 ("KeptHints", typeof(KeptHints)),
                 ("HintStatus", typeof(HintStatus)),
+                ("RegionLag", typeof(RegionLag)),
                 ("KeysReport", typeof(KeysReport)),
                 ("MemberKeys", typeof(MemberKeys)),
                 ("KeyChange", typeof(KeyChange)),
