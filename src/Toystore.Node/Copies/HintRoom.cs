@@ -7,21 +7,26 @@ namespace Toystore.Node.Copies;
 /// <summary>
 /// Sets the pace at which others deliver the hints that they kept for this node. After this node was away, all senders want to deliver at
 /// once, so the receiver sets one rate for all of them together. Each sender asks for room for one page. Start times are assigned in the
-/// order of the requests, one page after another, as quickly as the rate allows. No sender has more than one page under way, so all get the
-/// same share. The rate drops while clients would notice the load, here or at the sender (<see cref="Foreground"/>).
+/// order of the requests, one page after another, as quickly as the rate allows. Near senders have one small page under way, so all get
+/// the same share. Distant ones have many large pages, and get what the small pages leave. The rate drops while clients would notice the
+/// load, here or at the sender (<see cref="Foreground"/>).
 /// </summary>
 internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foreground? foreground = null)
 {
+    /// <summary>The maximum number of hints in a page from a near sender.</summary>
+    public const int SmallPageHints = 16;
+
     /// <summary>The cost of merging and writing a hint, as a number of bytes that is added to its size.</summary>
     private const int BytesEach = 1024;
 
     private static readonly TimeSpan AheadMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
-    // Guards both fields.
+    // Guards all fields below.
     private readonly Lock _lock = new();
     private long _bytesPerSecond = bytesPerSecond;
-    private long _next;
+    private long _next; // the end of all pages
+    private long _nextSmall; // the end of the small ones
 
     /// <summary>The rate, in bytes per second; at least 1.</summary>
     public long BytesPerSecond
@@ -50,7 +55,8 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
         var share = Math.Min(foreground?.Spend(0) ?? 1, Math.Clamp(ask.Share / 64.0, BackgroundShare.Least, 1));
         lock (_lock)
         {
-            var begin = Math.Max(now, _next);
+            var isSmall = ask.Hints <= SmallPageHints;
+            var begin = Math.Max(now, isSmall ? _nextSmall : _next);
             var wait = time.GetElapsedTime(now, begin);
             if (wait > AheadMax)
             {
@@ -60,7 +66,9 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
             // No page, however large, delays the others for longer than a refused sender waits.
             var seconds = Math.Min(bytes / (_bytesPerSecond * share), WaitMax.TotalSeconds);
             foreground?.Spend(bytes);
-            _next = begin + (long)(seconds * time.TimestampFrequency);
+            var ticks = (long)(seconds * time.TimestampFrequency);
+            _next = Math.Max(now, _next) + ticks;
+            _nextSmall = isSmall ? begin + ticks : _nextSmall;
             return new PeerReply.Room(Granted: true, wait);
         }
     }

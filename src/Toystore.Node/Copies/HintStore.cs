@@ -230,7 +230,7 @@ internal sealed partial class HintStore(
     {
         var tally = _counts.Of(place.Target);
         var more = next.Bytes - held.Bytes;
-        if (more > 0 && tally.Bytes + more > limits.BytesMax)
+        if (more > 0 && tally.Bytes + more > BytesMaxFor(place.Target, next.Hint is { Counts: true }))
         {
             return $"it already keeps {tally.Bytes >> 20} MiB of hints for {place.Target}, which is the limit";
         }
@@ -276,6 +276,24 @@ internal sealed partial class HintStore(
         LocalWrite.Refused(CopyRefusal.NotWritable, StoreWrite.Overloaded, "it is still counting the hints on its disk");
 
     private UnixTime Now => UnixTime.From(time.GetUtcNow());
+
+    // The members of another region are cut off together, so their hints that do not count share one limit. That leaves the disk, and at
+    // least half of each member's limit, to hints that clients wait for.
+    private long BytesMaxFor(NodeId target, bool counts)
+    {
+        if (counts || Rules.Cluster?.Now is not { } cluster || cluster.IsNear(target))
+        {
+            return limits.BytesMax;
+        }
+
+        var (region, members) = (cluster.Topology.RegionOf(target), 0);
+        foreach (var member in cluster.Topology.Members)
+        {
+            members += member.Region == region ? 1 : 0;
+        }
+
+        return limits.BytesMax / Math.Max(2, members);
+    }
 
     private static long BytesOf(StoreKey place, int record) => place.Key.Length + record;
 

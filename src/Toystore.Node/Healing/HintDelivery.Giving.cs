@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 
@@ -51,18 +52,18 @@ internal sealed partial class HintDelivery
 
     private async Task<PageEnd> DeliverAsync(NodeId target, Course course, IReadOnlyList<StoreRecord> page)
     {
-        var snapshot = cluster();
-        if (!await HaveRoomAsync(snapshot, target, page))
+        var snapshot = cluster().Whole;
+        if (!await HaveRoomAsync(snapshot, target, page, course.Window))
         {
             return PageEnd.Stop;
         }
 
-        var ends = await Task.WhenAll(page.Select(record => DeliverAsync(snapshot, record)).ToList());
-        course.Delivered += ends.Count(end => end == PageEnd.Done);
+        var ends = await Task.WhenAll(page.Select(record => DeliverAsync(snapshot, record, course.Window.IsWide)).ToList());
+        Interlocked.Add(ref course.Delivered, ends.Count(end => end == PageEnd.Done));
         return ends.Max();
     }
 
-    private async Task<PageEnd> DeliverAsync(ClusterSnapshot snapshot, StoreRecord record)
+    private async Task<PageEnd> DeliverAsync(ClusterSnapshot snapshot, StoreRecord record, bool isBackground)
     {
         var target = record.Key.Target;
         if (HintFormat.Decode(record.Key, record.Bytes) is not { } hint)
@@ -71,7 +72,10 @@ internal sealed partial class HintDelivery
             return PageEnd.Done;
         }
 
-        var store = new PeerRequest.Store(record.Key.Key, hint.Container, Durability.Fsync, TellHigher: false, Completes: false);
+        var store = new PeerRequest.Store(record.Key.Key, hint.Container, Durability.Fsync, TellHigher: false, Completes: false)
+        {
+            IsBackground = isBackground,
+        };
         var end = IsForOneOnly(snapshot, record.Key.Slot, target, hint)
             ? await GiveAsync(snapshot, target, store, record)
             : await RerouteAsync(snapshot, store, hint, record);
@@ -90,21 +94,23 @@ internal sealed partial class HintDelivery
         && snapshot.Ring.IsOwner(slot, target)
         && (!hint.Counts || (snapshot.Topology.Former.IsEmpty && snapshot.Topology.SinceOf(slot) == 1));
 
-    // Gives the hint to every owner. For an owner that does not take it now, a hint is kept under that owner's id.
+    // Gives the hint to all its receivers. For one that does not take it now, a hint is kept under that owner's id.
     private async Task<PageEnd> RerouteAsync(ClusterSnapshot snapshot, PeerRequest.Store store, HintRecord hint, StoreRecord record)
     {
-        var end = PageEnd.Done;
-        var owners = Array.FindAll(snapshot.Ring.AllOwners(Slot.Of(store.Key)).ToArray(), snapshot.IsMember);
-        foreach (var owner in owners)
+        var (end, target) = (PageEnd.Done, record.Key.Target);
+
+        // Only the pass for a member of another region waits for other regions. Any other pass leaves the hint to those.
+        var staysNear = snapshot.IsNear(target) || snapshot.Ring.Member(target) is null;
+        foreach (var owner in ReceiversOf(snapshot, record.Key))
         {
+            if (staysNear && !snapshot.IsNear(owner) && await (await KeepForAsync(owner)).Stored == StoreWrite.Done)
+            {
+                continue;
+            }
+
             if (
                 await GiveAsync(snapshot, owner, store, record) != PageEnd.Done
-                && (
-                    owner == snapshot.Self
-                    || owner == record.Key.Target
-                    || await (await hintStore.KeepAsync(owner, store.Key, hint.Container, Durability.Fsync, hint.Counts)).Stored
-                        != StoreWrite.Done
-                )
+                && (owner == snapshot.Self || owner == target || await (await KeepForAsync(owner)).Stored != StoreWrite.Done)
             )
             {
                 end = PageEnd.Failed;
@@ -112,7 +118,22 @@ internal sealed partial class HintDelivery
         }
 
         return end;
+
+        ValueTask<LocalWrite> KeepForAsync(NodeId owner) =>
+            hintStore.KeepAsync(owner, store.Key, hint.Container, Durability.Fsync, hint.Counts);
     }
+
+    // Returns the owners in the target's region, and those of each group in which the hint may have counted: the key's own, and that of
+    // this node's region, on which global keys fall back. Without regions these are all owners.
+    private static NodeId[] ReceiversOf(ClusterSnapshot snapshot, StoreKey hint) =>
+        Array.FindAll(snapshot.Ring.AllOwners(hint.Slot).ToArray(), owner =>
+            snapshot.IsMember(owner)
+            && (
+                snapshot.For(hint.Key).Ring.IsOwner(hint.Slot, owner)
+                || snapshot.Fallback.Ring.IsOwner(hint.Slot, owner)
+                || snapshot.Topology.RegionOf(owner) == snapshot.Topology.RegionOf(hint.Target)
+            )
+        );
 
     private async Task<PageEnd> GiveAsync(ClusterSnapshot snapshot, NodeId owner, PeerRequest.Store store, StoreRecord record)
     {
@@ -147,20 +168,16 @@ internal sealed partial class HintDelivery
 
     // Waits until the receiver is ready. A page for a target that is no longer a member goes to several owners, and each is asked for room
     // for all of it.
-    private async Task<bool> HaveRoomAsync(ClusterSnapshot snapshot, NodeId target, IReadOnlyList<StoreRecord> page)
+    private async Task<bool> HaveRoomAsync(ClusterSnapshot snapshot, NodeId target, IReadOnlyList<StoreRecord> page, HintWindow window)
     {
         var receivers = snapshot.Ring.Member(target) is not null
             ? [target]
-            : page.SelectMany(record => snapshot.Ring.AllOwners(record.Key.Slot).ToArray())
-                .Where(snapshot.IsMember)
-                .Distinct()
-                .Order()
-                .ToList();
+            : page.SelectMany(record => ReceiversOf(snapshot, record.Key)).Where(snapshot.IsNear).Distinct().Order().ToList();
         var bytes = page.Sum(record => (long)record.Bytes.Length);
         var ask = new PeerRequest.AskRoom(page.Count, bytes, (byte)Math.Ceiling(foreground.Spend(bytes) * 64));
         foreach (var receiver in receivers.Where(receiver => receiver != snapshot.Self))
         {
-            if (!await HasRoomAsync(snapshot, receiver, ask) && receiver == target)
+            if (!await HasRoomAsync(snapshot, receiver, ask, window) && receiver == target)
             {
                 return false;
             }
@@ -169,12 +186,18 @@ internal sealed partial class HintDelivery
         return true;
     }
 
-    private async Task<bool> HasRoomAsync(ClusterSnapshot snapshot, NodeId receiver, PeerRequest.AskRoom ask)
+    private async Task<bool> HasRoomAsync(ClusterSnapshot snapshot, NodeId receiver, PeerRequest.AskRoom ask, HintWindow window)
     {
-        while (
-            await links.CallAsync(receiver, snapshot.Epoch, ask, Deadline.After(CallTimeout, time), _stopping.Token) is PeerReply.Room room
-        )
+        while (true)
         {
+            var asked = time.GetTimestamp();
+            var reply = await links.CallAsync(receiver, snapshot.Epoch, ask, Deadline.After(CallTimeout, time), _stopping.Token);
+            if (reply is not PeerReply.Room room)
+            {
+                return false;
+            }
+
+            window.Observe(time.GetElapsedTime(asked));
             var wait = room.Wait < CallTimeout ? room.Wait : CallTimeout;
             if (wait > TimeSpan.Zero)
             {
@@ -186,7 +209,5 @@ internal sealed partial class HintDelivery
                 return true;
             }
         }
-
-        return false;
     }
 }

@@ -11,7 +11,8 @@ namespace Toystore.Node.Healing;
 /// <summary>
 /// Delivers hints to the owners that missed the writes, once these can be reached: page by page, in the order of the disk, at the pace that
 /// the receiver grants (<see cref="HintRoom"/>). A hint is removed when the owner has merged it with an fsync, unless it has changed
-/// meanwhile. If the owner no longer owns the slot, or is no longer a member, the present owners get the hint.
+/// meanwhile. If the owner no longer owns the slot, or is no longer a member, the present owners get the hint. A distant owner gets
+/// many pages at a time (<see cref="HintWindow"/>).
 /// </summary>
 /// <remarks>
 /// Each owner has at most one pass at a time. A check every second begins the passes that are due; there are no checks while there are no
@@ -33,8 +34,6 @@ internal sealed partial class HintDelivery(
     ILogger logger
 ) : IBackgroundJob
 {
-    private const int PageRecords = 16; // few at once: clients' requests wait behind them
-    private const int PageBytes = 64 << 10;
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StartSpread = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
@@ -241,6 +240,7 @@ internal sealed partial class HintDelivery(
             }
 
             var delivered = course.Delivered;
+            course.Window = new HintWindow();
             var isDone = isAway ? await WalkAsync(tally.Target, course, SweepAsync) : await WalkAsync(tally.Target, course, DeliverAsync);
             if (isDone && !isAway)
             {
@@ -280,40 +280,48 @@ internal sealed partial class HintDelivery(
     private async Task<bool> WalkAsync(NodeId target, Course course, Func<NodeId, Course, IReadOnlyList<StoreRecord>, Task<PageEnd>> visit)
     {
         StoreKey? after = null;
+        var underway = new Queue<(Task<PageEnd> End, long Bytes)>();
         var isWhole = true;
-        while (!_stopping.IsCancellationRequested)
+        try
         {
-            StorePage page;
-            try
+            while (!_stopping.IsCancellationRequested)
             {
-                page = await hintStore.PageAsync(target, after, PageRecords, PageBytes, _stopping.Token);
+                var page = await hintStore.PageAsync(target, after, course.Window.PageHints, HintWindow.PageBytes, _stopping.Token);
                 course.UnreadableSince = 0;
-            }
-            catch (StoreException)
-            {
-                if (IsUnreadableForLong(ref course.UnreadableSince))
+                if (page.Records.Count > 0)
                 {
-                    await hintStore.SalvageAsync([target], _stopping.Token);
+                    after = page.Records[^1].Key;
+                    underway.Enqueue((visit(target, course, page.Records), page.Records.Sum(static record => (long)record.Bytes.Length)));
                 }
 
-                return false;
-            }
-
-            if (page.Records.Count > 0)
-            {
-                after = page.Records[^1].Key;
-                var end = await visit(target, course, page.Records);
-                isWhole &= end == PageEnd.Done;
-                if (end == PageEnd.Stop)
+                while (
+                    underway.Count > 0 && (page.Complete || course.Window.IsFull(underway.Count, underway.Sum(static each => each.Bytes)))
+                )
                 {
-                    return false;
+                    var end = await underway.Dequeue().End;
+                    isWhole &= end == PageEnd.Done;
+                    if (end == PageEnd.Stop)
+                    {
+                        return false;
+                    }
+                }
+
+                if (page.Complete)
+                {
+                    return isWhole;
                 }
             }
-
-            if (page.Complete)
+        }
+        catch (StoreException)
+        {
+            if (IsUnreadableForLong(ref course.UnreadableSince))
             {
-                return isWhole;
+                await hintStore.SalvageAsync([target], _stopping.Token);
             }
+        }
+        finally
+        {
+            await Task.WhenAll(underway.Select(static each => each.End));
         }
 
         return false;
@@ -335,6 +343,7 @@ internal sealed partial class HintDelivery(
     private sealed class Course
     {
         public Task Pass = Task.CompletedTask;
+        public HintWindow Window = new(); // of the current pass
         public Deadline From;
         public Deadline SweepFrom;
         public long Delivered;

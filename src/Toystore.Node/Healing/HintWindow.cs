@@ -1,0 +1,45 @@
+using Toystore.Node.Copies;
+
+namespace Toystore.Node.Healing;
+
+/// <summary>
+/// The number of hints that one pass keeps in flight. On a LAN that is one small page, since clients' requests wait behind it. A page takes
+/// up to three round trips, so a distant owner gets larger pages, and one more for every 2.5 ms of its round trip: 2,048 hints at 80 ms.
+/// The shortest round trip of the pass decides, so that a busy owner is not taken for a distant one. Safe to use from any thread.
+/// </summary>
+internal sealed class HintWindow
+{
+    /// <summary>The maximum size of a page that has more than one hint, in bytes.</summary>
+    public const int PageBytes = 64 << 10;
+
+    private const int WidePageHints = 64;
+    private const int PagesMax = 32; // half of the calls that a link takes
+    private const int SamplesMin = 4;
+    private static readonly TimeSpan DistantMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RoundTripPerPage = TimeSpan.FromMilliseconds(2.5);
+
+    private readonly Lock _lock = new(); // guards changes of all fields below
+    private TimeSpan _shortest = TimeSpan.MaxValue;
+    private long _samples;
+    private volatile int _pages = 1;
+
+    /// <summary>True if the owner has turned out to be distant.</summary>
+    public bool IsWide => _pages > 1;
+
+    /// <summary>The maximum number of hints in the next page.</summary>
+    public int PageHints => IsWide ? WidePageHints : HintRoom.SmallPageHints;
+
+    /// <summary>True if the next page has to wait for one of those in flight.</summary>
+    public bool IsFull(int pages, long bytes) => pages >= _pages || bytes >= _pages * PageBytes;
+
+    /// <summary>Notes the time that the owner took to answer a request which needs no disk.</summary>
+    public void Observe(TimeSpan roundTrip)
+    {
+        lock (_lock)
+        {
+            _samples++;
+            _shortest = roundTrip < _shortest ? roundTrip : _shortest;
+            _pages = _samples < SamplesMin || _shortest < DistantMin ? 1 : (int)Math.Min(_shortest / RoundTripPerPage, PagesMax);
+        }
+    }
+}
