@@ -307,6 +307,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             await Membership.DisposeAsync();
         }
 
+        await UntilAsync(() => _requests.Coordination.Followers.AreIdle, 2 * _basis.Limits.Timeout); // unanswered writes become hints
         await UntilAsync(() => !_requests.Coordination.Hints.AnyWait, _basis.Limits.Timeout);
         _stopping.Cancel();
         await _loading;

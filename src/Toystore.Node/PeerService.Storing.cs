@@ -89,7 +89,7 @@ internal sealed partial class PeerService
     private ValueTask<PeerReply> KeepAsync(ClusterSnapshot snapshot, PeerRequest.Store write)
     {
         var slot = Slot.Of(write.Key);
-        return snapshot.PositionOfSelf(slot) >= 0 || !snapshot.Ring.IsOwner(slot, write.For) || !snapshot.IsMember(write.For)
+        return snapshot.Whole.Owns(slot) || !snapshot.Whole.Ring.IsOwner(slot, write.For) || !snapshot.IsMember(write.For)
             ? new ValueTask<PeerReply>(
                 new PeerReply.Refused(StoreWrite.ReadOnly, $"{snapshot.Self} does not stand in for {write.For} in slot {slot}")
             )

@@ -17,12 +17,13 @@ internal sealed class RequestParts
             ? null
             : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);
         var leaders = new LeaderCalls(basis.Cluster, peers, seams.Time);
+        var missed = new MissedShares(basis.Cluster, peers, copies.Replica, hints, basis.Limits, seams.PromptHintsMax, seams.Time);
         Coordination = new CoordinationParts(
             basis.Cluster,
             peers,
             copies.Replica,
             hints,
-            new MissedShares(basis.Cluster, peers, copies.Replica, hints, basis.Limits, seams.PromptHintsMax, seams.Time),
+            missed,
             basis.Wheel,
             new Hedging(seams.Time),
             new PeerChoice(peers, leaders, new Laggards(hints, seams.Time), basis.Random),
@@ -33,6 +34,7 @@ internal sealed class RequestParts
         )
         {
             Leaders = leaders,
+            Followers = new Followers(basis.Cluster, peers, copies.Replica, hints, missed, basis.Limits, seams.Time),
             Clock = basis.Clock,
             Fitness = new LeaderFitness(seams.Store, leaders, basis.Cluster, basis.Clock),
             Foreground = basis.Foreground,

@@ -124,7 +124,8 @@ internal sealed class PeerLink : IAsyncDisposable
             return new(new PeerReply.Unreachable("The deadline had passed before the request was sent."));
         }
 
-        var line = sizeBound > FrameFormat.BulkBytesMin ? _bulk : _data;
+        var isBackground = request is PeerRequest.Many { IsBackground: true } or PeerRequest.Store { IsBackground: true };
+        var line = isBackground || sizeBound > FrameFormat.BulkBytesMin ? _bulk : _data;
         line.Start();
         var isForClients = request.SpanName is not null;
         if (line.Connection is null && line.Failure is { } failure)

@@ -88,10 +88,11 @@ internal sealed partial class BatchedWrites
         var storing = Store(cluster, null);
         if (!storing.IsCompletedSuccessfully)
         {
-            return EndHereAsync(storing, deadline);
+            return EndHereAsync(cluster, storing, deadline);
         }
 
         ConcludeHere();
+        SendToFollowers(cluster);
         return default;
     }
 
@@ -117,6 +118,7 @@ internal sealed partial class BatchedWrites
         // An owner that answers late is asked again, write by write, while others can still stand in for it.
         await calls.UntilAsync(Deadline.After(deadline.Remaining(_parts.Time) / 4, _parts.Time), _areDone);
         Conclude();
+        SendToFollowers(cluster);
         var going = GoOn(cluster, deadline);
         _notices = going is null && _storing?.IsCompleted != false ? _notices : null;
         (var group, _group) = (going is null && _storing is null ? _group : null, null);
@@ -149,7 +151,7 @@ internal sealed partial class BatchedWrites
 
     // Applies the deadline, so that a hung disk delays a batched write no longer than a single one.
     [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask EndHereAsync(ValueTask storing, Deadline deadline)
+    private async ValueTask EndHereAsync(ClusterSnapshot cluster, ValueTask storing, Deadline deadline)
     {
         var ending = storing.AsTask();
         if (!await Alarm.EndsBeforeAsync(ending, deadline, _parts.Wheel))
@@ -159,6 +161,7 @@ internal sealed partial class BatchedWrites
         }
 
         ConcludeHere();
+        SendToFollowers(cluster);
     }
 
     // Hands the store all writes that can begin without waiting. Until then the group holds the turns of their keys.
@@ -278,6 +281,23 @@ internal sealed partial class BatchedWrites
             {
                 write.Outcome = write.Told(done ??= new WriteOutcome.Done(default, sent.Needed.Most, _durability));
                 _replication!.NoteDone(sent);
+            }
+        }
+    }
+
+    // A write that has no outcome yet is sent by its retry. The containers are copied, since the group's buffers are reused.
+    private void SendToFollowers(ClusterSnapshot cluster)
+    {
+        if (!Followers.MayExist(cluster) || _group is null)
+        {
+            return;
+        }
+
+        foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
+        {
+            if (write is { Joined: >= 0, Outcome: not null } && _group.TryChanged(write.Joined, out var container))
+            {
+                _parts.Followers.Send(cluster, write.Slot, new PeerRequest.StorePlain(write.Key, container.ToArray(), _group.Durability));
             }
         }
     }

@@ -229,6 +229,11 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
                 return false;
             case WriteState.Done:
                 replication.NoteDone(entry.Sent);
+                if (Followers.MayExist(cluster))
+                {
+                    parts.Followers.Send(cluster, entry.Set.Slot, ToStore(entry));
+                }
+
                 entry.End(new WriteOutcome.Done(ContextOf(entry), quorum.Stored, DurabilityOf(entry.Set)));
                 return true;
             default:

@@ -46,6 +46,9 @@ internal sealed record CoordinationParts(
     /// <summary>The limit on the calls to leaders that are under way.</summary>
     public WorkWindow Window { get; } = new(Limits.Timeout, Time);
 
+    /// <summary>The writes on their way to the owners outside the group that served them.</summary>
+    public required Followers Followers { get; init; }
+
     /// <summary>The writes that other nodes have forwarded to this one.</summary>
     public Handover Handover { get; } = new();
 

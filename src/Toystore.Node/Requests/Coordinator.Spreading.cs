@@ -192,6 +192,11 @@ internal sealed partial class Coordinator
                 (request, written) = await GoOnAsync(request, store, written);
             }
 
+            if (written.State != WriteState.NotDone)
+            {
+                parts.Followers.Send(request.Cluster, request.Slot, store);
+            }
+
             // An ordered write is minted only once: others may have read and replaced it by now.
             if (request.Ordered is not null)
             {

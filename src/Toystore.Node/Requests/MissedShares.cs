@@ -13,7 +13,7 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Keeps writes for owners that missed them, after the client has its answer. The copy goes to the first reachable member that stands in
 /// for the owner, so that all writes of a key meet in one hint; if there is none, this node keeps it. None of these copies counts towards
-/// W. Copies beyond the limits are not kept, but noted for repair.
+/// W. Copies beyond the limits are not kept, but noted for repair. They stay in this node's region.
 /// </summary>
 /// <remarks>
 /// A hint costs more than the write at all owners together. So after <paramref name="promptMax"/> writes in a period, small ones are
@@ -97,7 +97,7 @@ internal sealed class MissedShares(
 
     // An owner that was removed, or has given the slot away, is owed nothing.
     private static bool IsOwed(ClusterSnapshot cluster, NodeId owner, Key key) =>
-        cluster.IsMember(owner) && cluster.Ring.IsOwner(Slot.Of(key), owner);
+        cluster.IsMember(owner) && cluster.Whole.Ring.IsOwner(Slot.Of(key), owner);
 
     // Called with the lock held.
     private bool TryWait(PeerRequest.Store request, NodeId owner)
@@ -183,10 +183,20 @@ internal sealed class MissedShares(
 
     private async Task<bool> IsKeptByAnotherAsync(ClusterSnapshot cluster, PeerRequest.Store request)
     {
-        var deadline = Deadline.After(limits.Timeout, time);
-        foreach (var standIn in cluster.Ring.PreferenceList(Slot.Of(request.Key)).StandIns)
+        // No read looks for a follower's hint, so it stays here unless this node is leaving.
+        if (cluster.StandsIn && !cluster.For(request.Key).Ring.IsOwner(Slot.Of(request.Key), request.For))
         {
-            if (standIn == cluster.Self || peers.Health(standIn).State is PeerState.Refusing or PeerState.Suspect)
+            return false;
+        }
+
+        var deadline = Deadline.After(limits.Timeout, time);
+        foreach (var standIn in cluster.Local.Ring.PreferenceList(Slot.Of(request.Key)).StandIns)
+        {
+            if (
+                standIn == cluster.Self
+                || !cluster.IsNear(standIn)
+                || peers.Health(standIn).State is PeerState.Refusing or PeerState.Suspect
+            )
             {
                 continue;
             }
@@ -219,7 +229,8 @@ internal sealed class MissedShares(
     private async ValueTask<PeerRequest.Store?> ReadAgainAsync(PeerRequest.Store request, ulong stamp)
     {
         var (held, unknowing, _) = await replica.ReadRecordAsync(request.Key, CancellationToken.None);
-        var hasWrite = current.Now.Owns(Slot.Of(request.Key)) && !unknowing && held.Context.CoversEntriesOf(request.Container.Context);
+        var hasWrite =
+            current.Now.Whole.Owns(Slot.Of(request.Key)) && !unknowing && held.Context.CoversEntriesOf(request.Container.Context);
         return hasWrite ? request with { Container = held, Stamp = stamp } : null;
     }
 }

@@ -167,7 +167,8 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
             _ => StoreWrite.Overloaded, // it has stored nothing
         };
 
-    private static PeerRequest.Store[] StoresOf(PeerRequest request) =>
+    /// <summary>Returns the records of any request to store, each as a request of its own.</summary>
+    public static PeerRequest.Store[] StoresOf(PeerRequest request) =>
         request switch
         {
             PeerRequest.StorePlain plain => [plain.ToStore()!],

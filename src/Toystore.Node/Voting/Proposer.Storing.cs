@@ -19,6 +19,11 @@ internal sealed partial class Proposer
         {
             var (calls, due) = (CallsFor(VoteKind.Store, chosen), BeginStep(chosen));
             chosen.ForEach(proposal => AskToStore(votes, calls, proposal));
+            if (Followers.MayExist(cluster))
+            {
+                chosen.ForEach(SendToFollowers);
+            }
+
             for (calls.Send(due); open.Count > 0; )
             {
                 var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
@@ -54,6 +59,18 @@ internal sealed partial class Proposer
             }
 
             part.FirstCall = first;
+        }
+    }
+
+    // Receipts go too: anti-entropy compares them, and a follower may become a voter.
+    private void SendToFollowers(Proposal proposal)
+    {
+        foreach (var part in proposal.Parts)
+        {
+            foreach (var stores in part.Vote.Open!.Records.Select(record => StoreOf(record, proposal)).Chunk(ushort.MaxValue))
+            {
+                parts.Coordination.Followers.Send(cluster, part.Slot, new PeerRequest.StoreTogether(stores), proposal.IsKnown);
+            }
         }
     }
 

@@ -55,6 +55,9 @@ internal abstract partial record PeerRequest
     /// </summary>
     public sealed record Many(PeerRequest[] Each) : PeerRequest
     {
+        /// <summary>True if no client waits for the request, so that it takes the bulk lane whatever its size. Not sent.</summary>
+        public bool IsBackground { get; init; }
+
         internal override FrameType Type => FrameType.AskMany;
 
         internal override long PayloadBound

@@ -41,6 +41,9 @@ internal abstract partial record PeerRequest
         /// </summary>
         public ulong Notice { get; init; }
 
+        /// <inheritdoc cref="Many.IsBackground"/>
+        public bool IsBackground { get; init; }
+
         internal override FrameType Type => Notice == 0 ? FrameType.Store : FrameType.StoreInOrder;
 
         internal override long PayloadBound => Key.Length + 40 + (long)ContainerCodec.SizeOf(Container);
