@@ -26,6 +26,7 @@ internal sealed class CopyParts
         Mint = new DotMint(basis.Self, seams.Time, basis.Random, options.ClockSkewMax, seams.Log);
         Marks = new Marks(seams.Store, Mint, basis.Random, setup.Topology.Members.Length, seams.Healing.Margin, seams.Time, seams.Log)
         {
+            FarMembers = [.. setup.Topology.Members.ToArray().Select(static member => member.Id).Where(id => !_cluster.Now.IsNear(id))],
             ReadingMax = () => HybridTime.At(UnixTime.From(basis.Clock.Read().SystemTime + options.ClockSkewMax)),
         };
         Untidy = new UntidySlots(basis.IsLastWriteWins);

@@ -18,16 +18,7 @@ internal sealed class HealingParts
     public HealingParts(NodeBasis basis, CopyParts copies, RequestParts requests, IPeers links, IPeers peers)
     {
         var (seams, cluster, replica, hints) = (basis.Seams, basis.Cluster, copies.Replica, copies.Hints);
-        Introductions = new Introductions(
-            copies.Marks,
-            copies.Known,
-            copies.Life,
-            copies.Met,
-            copies.Floors,
-            copies.Mint,
-            basis.Setup.Topology.Members.Length,
-            seams.Log
-        );
+        Introductions = new Introductions(copies.Marks, copies.Known, copies.Life, copies.Met, copies.Floors, copies.Mint, seams.Log);
         Sweeper = new Sweeper(
             seams.Store,
             replica,
@@ -39,8 +30,7 @@ internal sealed class HealingParts
             seams.Log
         )
         {
-            Patience = slot =>
-                cluster.Now.Whole.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
+            Patience = slot => cluster.Now.Whole.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
             Announce = () => Exchanges!.Spread(),
         };
         Delivery = new HintDelivery(

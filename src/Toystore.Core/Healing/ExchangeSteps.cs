@@ -87,8 +87,8 @@ public enum ExchangeManner : byte
 }
 
 /// <summary>The limits of one exchange.</summary>
-/// <param name="SlotsMax">The number of slots to look into; more that differ are left to the next exchange. At least 1; default
-/// 1024.</param>
+/// <param name="SlotsMax">The number of slots to look into; more that differ are left to the next exchange. With 0, only rows are
+/// compared. Default 1024.</param>
 /// <param name="MessageBytes">The size that a message aims at; a larger item goes alone. Default 64 KiB.</param>
 /// <param name="MessageItems">The number of leaves listed, and of records sent, asked for or read, for one message: urgent requests wait
 /// behind them. Default 64.</param>
@@ -167,6 +167,27 @@ public sealed class ExchangeResult
     /// Meaningless unless the slot is settled.
     /// </summary>
     public Instant MomentOf(Slot slot) => _moments.GetValueOrDefault(slot, _began);
+
+    /// <summary>Returns this result together with those of later exchanges about its unfinished slots, under the same ticket.</summary>
+    internal ExchangeResult ContinuedBy(ExchangeResult[] later)
+    {
+        ExchangeResult[] all = [this, .. later];
+        var verdicts = new SlotVerdicts();
+        foreach (var result in all)
+        {
+            verdicts.Adopt(result._verdicts, result.Compared);
+        }
+
+        return new ExchangeResult(
+            Ticket,
+            Compared,
+            _began,
+            verdicts,
+            _moments,
+            [.. all.SelectMany(static result => result.Repairs)],
+            Array.Find(all, static result => result.Problem is not null)?.Problem
+        );
+    }
 
     /// <summary>The slots that are equal or repaired.</summary>
     public SlotSet Settled

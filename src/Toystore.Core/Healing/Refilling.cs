@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 
 namespace Toystore.Core.Healing;
 
@@ -6,13 +7,14 @@ namespace Toystore.Core.Healing;
 /// Tracks the slots of which an owner may have lost something, or which it has just gained, and how far others have made up for that
 /// (docs/protocols/floors.md, rule 17; moves.md, rules 7, 12 and 13). An owner knows a slot once it has merged from N - W + 1 others that
 /// know it, since one of them holds whatever was acknowledged; or from all others, whatever they know, since nobody has more. While a slot
-/// moves, the others are the owners it moves away from; in stage 2 also those it moves to.
+/// moves, the others are the owners it moves away from; in stage 2 also those it moves to. With regions, that goes for each of the
+/// owner's groups (<see cref="RefillSources"/>).
 /// </summary>
 public sealed class Refilling
 {
     private readonly NodeId _self;
-    private readonly uint[] _knowing = new uint[Slot.Count]; // bits are positions among all owners of the slot
-    private readonly uint[] _any = new uint[Slot.Count];
+    private readonly OwnerSet[] _knowing = new OwnerSet[Slot.Count]; // positions among all owners of the slot
+    private readonly OwnerSet[] _any = new OwnerSet[Slot.Count];
     private readonly Dictionary<NodeId, SlotSet> _useless = []; // by member: slots that it does not own, or that were merged from it already
     private Ring _ring;
 
@@ -45,7 +47,7 @@ public sealed class Refilling
         _ring = ring;
         foreach (var slot in changed.Slots())
         {
-            (_knowing[slot.Index], _any[slot.Index]) = (0, 0);
+            (_knowing[slot.Index], _any[slot.Index]) = (default, default);
         }
 
         Stayed.ExceptWith(changed);
@@ -81,34 +83,28 @@ public sealed class Refilling
     /// </summary>
     public bool Merged(NodeId from, Slot slot, bool knew, bool hasStood)
     {
-        var placement = _ring.Placement(slot);
-        var position = placement.All.IndexOf(from);
+        var position = _ring.AllOwners(slot).IndexOf(from);
         var isLacking = Lacking.Contains(slot);
         if (!(isLacking || Staying.Contains(slot)) || !hasStood || position < 0 || from == _self)
         {
             return false;
         }
 
-        var bit = 1u << position;
-        _any[slot.Index] |= bit;
-        _knowing[slot.Index] |= knew ? bit : 0;
+        _any[slot.Index].Add(position);
+        if (knew)
+        {
+            _knowing[slot.Index].Add(position);
+        }
+
         UselessFrom(from).Add(slot);
-        if (
-            Staying.Contains(slot)
-            && (Count(slot, placement, placement.Old) + 1 >= placement.OldQuorums.Covering || HasAll(slot, placement, placement.Old))
-        )
+        var sources = SourcesOf(slot);
+        if (Staying.Contains(slot) && (sources.CoverMove() || sources.AreAllOldOwners))
         {
             Staying.Remove(slot);
             Stayed.Add(slot);
         }
 
-        var isKnown =
-            isLacking
-            && (
-                Count(slot, placement, placement.Old) >= placement.OldQuorums.Covering
-                || (placement.Stage == MoveStage.ReadNew && Count(slot, placement, placement.New) >= placement.NewQuorums.Covering)
-                || (HasAll(slot, placement, placement.All) && IsNowhereElse(slot))
-            );
+        var isKnown = isLacking && (sources.CoverLoss() || (sources.AreAllOwners && IsNowhereElse(slot)));
         if (isKnown)
         {
             Lacking.Remove(slot);
@@ -133,50 +129,21 @@ public sealed class Refilling
 
         foreach (var slot in _ring.SlotsOf(_self))
         {
-            var placement = _ring.Placement(slot);
-            if (
-                placement.Stage == MoveStage.ReadOld
-                && placement.Old.Contains(_self)
-                && placement.New.Contains(_self)
-                && placement.StayersMerge
-                && !Stayed.Contains(slot)
-            )
+            if (!Stayed.Contains(slot) && RefillSources.MustMerge(_ring, slot, _self))
             {
-                Staying.Add(slot);
+                // After the loss of a region, no other owner may be left to merge from.
+                (SourcesOf(slot).AreAllOldOwners ? Stayed : Staying).Add(slot);
             }
         }
     }
 
-    private int Count(Slot slot, in SlotPlacement placement, ReadOnlySpan<NodeId> set)
-    {
-        var count = 0;
-        foreach (var owner in set)
-        {
-            count += owner != _self && (_knowing[slot.Index] >> placement.All.IndexOf(owner) & 1) != 0 ? 1 : 0;
-        }
-
-        return count;
-    }
-
-    // An owner that is no member any more counts as a lost disk.
-    private bool HasAll(Slot slot, in SlotPlacement placement, ReadOnlySpan<NodeId> set)
-    {
-        foreach (var owner in set)
-        {
-            if (owner != _self && (_any[slot.Index] >> placement.All.IndexOf(owner) & 1) == 0 && _ring.Member(owner) is not null)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    private RefillSources SourcesOf(Slot slot) => new(_ring, slot, _self, _knowing[slot.Index], _any[slot.Index]);
 
     private bool IsNowhereElse(Slot slot) => _ring.Topology.SinceOf(slot) == 1 || HeldElsewhere?.Contains(slot) == false;
 
     private void Forget(Slot slot)
     {
-        (_knowing[slot.Index], _any[slot.Index]) = (0, 0);
+        (_knowing[slot.Index], _any[slot.Index]) = (default, default);
         foreach (var (other, useless) in _useless)
         {
             if (_ring.IsOwner(slot, other))
@@ -197,9 +164,9 @@ public sealed class Refilling
             foreach (var slot in wanted.Slots())
             {
                 if (
-                    _any[slot.Index] != 0
+                    _any[slot.Index].Count > 0
                     && _ring.AllOwners(slot).IndexOf(other) is >= 0 and var position
-                    && (_any[slot.Index] >> position & 1) != 0
+                    && _any[slot.Index].Has(position)
                 )
                 {
                     useless.Add(slot);

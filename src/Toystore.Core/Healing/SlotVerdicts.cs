@@ -24,6 +24,18 @@ internal sealed class SlotVerdicts
         _sets[(int)verdict][row] |= slots;
     }
 
+    /// <summary>Takes over another exchange's verdicts on some slots.</summary>
+    public void Adopt(SlotVerdicts other, SlotSet slots)
+    {
+        for (var verdict = 0; verdict < _sets.Length; verdict++)
+        {
+            var adopted = other.All((SlotVerdict)verdict);
+            adopted.IntersectWith(slots);
+            _sets[verdict].ExceptWith(slots);
+            _sets[verdict].UnionWith(adopted);
+        }
+    }
+
     /// <summary>Returns the slots with this verdict.</summary>
     public SlotSet All(SlotVerdict verdict) => _sets[(int)verdict].Copy();
 }

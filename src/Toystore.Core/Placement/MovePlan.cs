@@ -56,10 +56,11 @@ public sealed record MovePlan
         var placements = next.Placements;
         var nodes = next.Owners.Nodes;
         var members = new MemberPlan[nodes.Length];
-        var zones = new string?[nodes.Length];
+        var zones = new (string? Region, string Zone)?[nodes.Length];
         for (var i = 0; i < members.Length; i++)
         {
-            (members[i], zones[i]) = (new MemberPlan(nodes[i], 0, 0, 0, 0, 0, 0), next.Member(nodes[i])?.Zone);
+            members[i] = new MemberPlan(nodes[i], 0, 0, 0, 0, 0, 0);
+            zones[i] = next.Member(nodes[i]) is { } member ? (member.Region, member.Zone) : null;
         }
 
         int slots = 0,
@@ -101,7 +102,7 @@ public sealed record MovePlan
 
             moved += gained;
             bytes += gained * size;
-            slots += Placements.AreSame(from, to) ? 0 : 1;
+            slots += Placements.AreSame(from, to) && !ChangesVoters(next, slot) ? 0 : 1;
             calledOff += last.Placements.Stages[slot] == MoveStage.ReadOld && placements.Stages[slot] == MoveStage.Settled ? 1 : 0;
             var (isFew, isTooFew) = Missing(next, slot);
             fewerThanN += isFew ? 1 : 0;
@@ -126,19 +127,32 @@ public sealed record MovePlan
         };
     }
 
+    private static bool ChangesVoters(Topology next, int slot) =>
+        next.Goal.Voters(slot) is { IsEmpty: false } wanted
+        && !Placements.AreSame(wanted, (next.Gaining.Owners(slot).IsEmpty ? next.Owners : next.Gaining).Voters(slot));
+
     private static int Least(Topology next, MemberPlan[] members)
     {
         Member[] present = [.. next.Members.ToArray().Where(member => member.Phase == MemberPhase.Present)];
         var now = members.ToDictionary(member => member.Id, member => member.CopiesNow);
-        return present.Zip(Allocator.Shares(present, next.Quorums.Copies), (member, share) => Math.Max(0, share - now[member.Id])).Sum();
+        return present
+            .GroupBy(static member => member.Region)
+            .Sum(region => LeastAmong([.. region], next.Regions.Find(region.Key)?.Copies ?? next.Quorums.Copies));
+
+        int LeastAmong(Member[] some, int copies) =>
+            some.Zip(Allocator.Shares(some, copies), (member, share) => Math.Max(0, share - now[member.Id])).Sum();
     }
 
-    /// <summary>Finds out whether a slot's owners include a removed member, and whether fewer than W of them are left.</summary>
+    /// <summary>Finds out whether a group of a slot's owners includes a removed member, and whether fewer than W of them are left.</summary>
     private static (bool IsFew, bool IsTooFew) Missing(Topology next, int slot)
     {
         var (isFew, isTooFew) = (false, false);
-        Look(next.Owners.Owners(slot));
-        Look(next.Gaining.Owners(slot));
+        foreach (var group in next.Groups)
+        {
+            Look(group.Owners.Owners(slot));
+            Look(group.Gaining.Owners(slot));
+        }
+
         return (isFew, isTooFew);
 
         void Look(ReadOnlySpan<ushort> owners)
@@ -154,7 +168,7 @@ public sealed record MovePlan
         }
     }
 
-    private static bool IsCrowded(ReadOnlySpan<ushort> owners, string?[] zones)
+    private static bool IsCrowded(ReadOnlySpan<ushort> owners, (string? Region, string Zone)?[] zones)
     {
         for (var i = 0; i < owners.Length; i++)
         {

@@ -11,6 +11,7 @@ internal sealed class MovesLeft
     private readonly int[] _has;
     private readonly int[] _gains;
     private readonly int[] _gives;
+    private readonly int[] _promotions;
 
     /// <summary>Counts the copies of a topology. Takes some milliseconds.</summary>
     public MovesLeft(Topology topology)
@@ -18,11 +19,12 @@ internal sealed class MovesLeft
         Topology = topology;
         var nodes = topology.Owners.Nodes.Length;
         (_has, _gains, _gives) = (new int[nodes], new int[nodes], new int[nodes]);
+        _promotions = new int[nodes];
         for (var i = 0; i < Slot.Count; i++)
         {
             var slot = new Slot((ushort)i);
             ReadOnlySpan<ushort> has = Holders(topology, slot),
-                wanted = Wanted(topology, slot);
+                wanted = WantedIn(topology, slot).Owners(slot);
             foreach (var owner in has)
             {
                 _has[owner]++;
@@ -32,6 +34,12 @@ internal sealed class MovesLeft
             foreach (var owner in wanted)
             {
                 _gains[owner] += has.Contains(owner) ? 0 : 1;
+            }
+
+            var voters = HoldersIn(topology, slot).Voters(i);
+            foreach (var voter in WantedIn(topology, slot).Voters(i))
+            {
+                _promotions[voter] += has.Contains(voter) && !voters.Contains(voter) ? 1 : 0;
             }
 
             // An owner that loses a slot gives it away until stage 2 is over.
@@ -57,12 +65,17 @@ internal sealed class MovesLeft
     public (int Has, int Gains, int Gives) Of(NodeId node) =>
         Topology.Owners.Nodes.BinarySearch(node) is >= 0 and var place ? this[place] : default;
 
-    /// <summary>Returns the nodes that have all data of a slot: those that answer its reads.</summary>
-    public static ReadOnlySpan<ushort> Holders(Topology topology, Slot slot) =>
-        topology.StageOf(slot) == MoveStage.ReadNew ? topology.Gaining.Owners(slot) : topology.Owners.Owners(slot);
+    /// <summary>Returns the number of slots that a node owns already, and in which it has yet to become a voter.</summary>
+    public int PromotionsOf(NodeId node) => Topology.Owners.Nodes.BinarySearch(node) is >= 0 and var place ? _promotions[place] : 0;
 
-    private static ReadOnlySpan<ushort> Wanted(Topology topology, Slot slot) =>
-        topology.Goal.Has(slot) ? topology.Goal.Owners(slot)
-        : topology.Gaining.Has(slot) ? topology.Gaining.Owners(slot)
-        : topology.Owners.Owners(slot);
+    /// <summary>Returns the nodes that have all data of a slot: those that answer its reads.</summary>
+    public static ReadOnlySpan<ushort> Holders(Topology topology, Slot slot) => HoldersIn(topology, slot).Owners(slot);
+
+    private static OwnerTable HoldersIn(Topology topology, Slot slot) =>
+        topology.StageOf(slot) == MoveStage.ReadNew ? topology.Gaining : topology.Owners;
+
+    private static OwnerTable WantedIn(Topology topology, Slot slot) =>
+        topology.Goal.Has(slot) ? topology.Goal
+        : topology.Gaining.Has(slot) ? topology.Gaining
+        : topology.Owners;
 }

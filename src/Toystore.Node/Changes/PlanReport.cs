@@ -79,7 +79,11 @@ internal static class PlanReport
 
     private static IEnumerable<string> Risks(Topology last, Topology next, MovePlan plan, DiskFigures disks)
     {
-        if (plan.FewerThanN > 0)
+        if (plan.FewerThanN > 0 && !last.Regions.Voting.SequenceEqual(next.Regions.Voting))
+        {
+            yield return "Atomic operations may be refused until the new voters have caught up.";
+        }
+        else if (plan.FewerThanN > 0)
         {
             yield return FormattableString.Invariant(
                 $"{plan.FewerThanN} slot{(plan.FewerThanN == 1 ? "" : "s")} will be one copy short until the other members have restored the data."

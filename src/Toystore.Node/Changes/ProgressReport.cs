@@ -35,6 +35,12 @@ internal static class ProgressReport
             {
                 waits.Add(reason);
             }
+            else if (isAway && moves.PromotionsOf(id) > 0)
+            {
+                waits.Add(
+                    $"{id} has to become a voter but does not answer. Start it; if it will never come back: `toystore cluster remove {id}`."
+                );
+            }
         }
 
         if (!isSettled && !canDecide)
@@ -76,6 +82,13 @@ internal static class ProgressReport
         if (topology.IsSettled)
         {
             return leaving.Count == 0 ? "Everything is where it belongs." : "No slots are moving any more.";
+        }
+
+        if (moves.Copies == 0 && topology.Members.ToArray().Any(member => moves.PromotionsOf(member.Id) > 0))
+        {
+            return FormattableString.Invariant(
+                $"The new voters are catching up. Slots left: {topology.MovingCount + topology.PendingCount}."
+            );
         }
 
         return moves.Copies > 0

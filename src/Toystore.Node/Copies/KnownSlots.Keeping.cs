@@ -62,7 +62,7 @@ internal sealed partial class KnownSlots
             {
                 (known, document) = (SlotSet.OwnedBy(_ring, _self), _ring.Topology.Epoch.Number);
                 known.ExceptWith(Without(again));
-                known.ExceptWith(Missing.All);
+                known.ExceptWith(Missing.Without(OnlyPromoted()).All);
             }
 
             if (!await WriteAsync(known, document))

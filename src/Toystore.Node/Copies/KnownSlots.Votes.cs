@@ -149,6 +149,9 @@ internal sealed record MissingVotes(SlotSet All, SlotSet Lost, SlotSet Unchecked
     /// <summary>Returns a copy that includes newly gained slots.</summary>
     public MissingVotes Gaining(SlotSet slots) => Without(slots) with { All = Union(All, slots) };
 
+    /// <summary>Returns a copy that includes more slots. Those that are lost stay lost.</summary>
+    public MissingVotes Including(SlotSet slots) => this with { All = Union(All, slots) };
+
     /// <summary>Returns a copy that includes slots with lost data.</summary>
     public MissingVotes Losing(SlotSet slots) => new(Union(All, slots), Union(Lost, slots), Union(Unchecked, slots), Losses + 1);
 

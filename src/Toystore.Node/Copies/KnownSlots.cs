@@ -43,7 +43,8 @@ internal sealed partial class KnownSlots
         (_store, _ring, _self, _time, _logger) = (store, ring, self, time, logger);
         _shared = SharedIn(ring);
         (_refilling, _unknown, _view) = (new Refilling(ring, self, _shared.Copy()), _shared.Copy(), _shared.Copy());
-        _missing = MissingVotes.None.Losing(_shared);
+        _promoted = Promoted();
+        _missing = MissingVotes.None.Losing(VotedOf(_shared));
     }
 
     /// <summary>The marks, whose stamp for a slot changes when a record of the slot is lost; null if there are none.</summary>
@@ -67,14 +68,14 @@ internal sealed partial class KnownSlots
         }
     }
 
-    /// <summary>True if this node may be missing data in any slot.</summary>
+    /// <summary>True if this node may be missing data in any slot. With regions, that includes the slots that it has to merge.</summary>
     public bool LacksAny
     {
         get
         {
             lock (_lock)
             {
-                return _refilling.Lacking.Count > 0;
+                return _refilling.Lacking.Count > 0 || (!_ring.Topology.Regions.IsEmpty && _refilling.Staying.Count > 0);
             }
         }
     }
@@ -97,7 +98,9 @@ internal sealed partial class KnownSlots
 
                 gained.ExceptWith(Doubtful());
                 gained.ExceptWith(Missing.All);
-                return (gained, _refilling.Stayed.Copy());
+                var stayed = _refilling.Stayed.Copy();
+                stayed.ExceptWith(Missing.Within(_promoted).All);
+                return (gained, stayed);
             }
         }
     }
@@ -112,16 +115,22 @@ internal sealed partial class KnownSlots
         {
             var before = _ring.Topology.Epoch.Number;
             var shared = SharedIn(ring);
+            var followed = FollowedIn(_ring);
             (_ring, _shared) = (ring, shared);
             _refilling.Follow(ring);
-            var gained = new SlotSet();
+            FollowPromotions(before);
+            var gained = ForgottenPromotionsOf(followed);
             foreach (var slot in shared.Slots())
             {
                 if (ring.Topology.BegunOf(slot, _self) > before)
                 {
-                    _refilling.Lose(slot);
                     gained.Add(slot);
                 }
+            }
+
+            foreach (var slot in gained.Slots())
+            {
+                _refilling.Lose(slot);
             }
 
             _refilling.Lacking.IntersectWith(shared);
@@ -129,7 +138,7 @@ internal sealed partial class KnownSlots
             _unknown.IntersectWith(shared);
 
             // A disk that has forgotten gaining a slot has also forgotten its promises and votes there.
-            _missing = (IsInDoubt() ? _missing.Losing(gained) : _missing.Gaining(gained)).Within(shared);
+            _missing = (IsInDoubt() ? _missing.Losing(gained) : _missing.Gaining(gained)).Within(VotedOf(shared));
             Publish();
         }
 
@@ -193,7 +202,7 @@ internal sealed partial class KnownSlots
                 var gained = new SlotSet(_shared.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) > document));
                 var hasLostAll = known.Count == 0; // then the gained slots stay lost too, as in Follow
                 known.ExceptWith(gained);
-                _missing = hasLostAll ? _missing : _missing.Without(known).Gaining(gained);
+                _missing = hasLostAll ? _missing : _missing.Without(known).Gaining(VotedOf(gained)).Including(_promoted);
                 _refilling.Lacking.ExceptWith(known);
                 _unknown.ExceptWith(known);
                 Publish();
@@ -217,7 +226,7 @@ internal sealed partial class KnownSlots
             // Slots that this node has gained since may have been written by their earlier owners.
             all = new SlotSet(_unknown.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) == 1));
             _refilling.Lacking.ExceptWith(all);
-            _missing = _missing.Without(all);
+            _missing = _missing.Without(all).Including(_promoted);
         }
 
         return await KnowAsync(all, []);
@@ -258,7 +267,7 @@ internal sealed partial class KnownSlots
             }
 
             _unknown.UnionWith(lost);
-            _missing = _missing.Losing(lost);
+            _missing = _missing.Losing(VotedOf(lost));
             Publish();
         }
 

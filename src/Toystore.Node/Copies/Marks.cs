@@ -44,6 +44,9 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// <summary>Returns the highest reading that the uncorrected system clock allows.</summary>
     public Func<HybridTime> ReadingMax { get; init; } = static () => new HybridTime(ulong.MaxValue);
 
+    /// <summary>The members in other regions.</summary>
+    public IReadOnlyCollection<NodeId> FarMembers { get; init; } = [];
+
     /// <summary>The current mark. New writes at or below it are refused.</summary>
     public HybridTime Mark => new(Volatile.Read(ref _mark));
 
@@ -115,7 +118,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         lock (_lock)
         {
             _new[from] = clock;
-            if (_isTold || _new.Count + 1 <= members / 2)
+            if (_isTold || !AreEnoughToFound(_new.Keys))
             {
                 return true;
             }
@@ -126,6 +129,13 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
 
         return await BeginAsync(mark);
     }
+
+    /// <summary>
+    /// True if this node and some others with new disks are a majority of the members, and span two regions if there are several. One
+    /// region may have lost all its disks, however large it is (docs/protocols/regions.md, rule 9).
+    /// </summary>
+    public bool AreEnoughToFound(ICollection<NodeId> others) =>
+        others.Count + 1 > members / 2 && (FarMembers.Count == 0 || FarMembers.Any(others.Contains));
 
     /// <summary>Starts to accept new writes without hearing a mark, because no other member is left to send one.</summary>
     public Task BeginAloneAsync() => TakesNew || !_isLoaded ? Task.CompletedTask : BeginAsync(default);

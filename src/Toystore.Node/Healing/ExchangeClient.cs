@@ -14,6 +14,11 @@ namespace Toystore.Node.Healing;
 /// <summary>
 /// Asks other members the questions that <see cref="RoundsService"/> answers, and carries out the exchanges that this node begins.
 /// </summary>
+/// <remarks>
+/// An <see cref="Exchange"/> has one page in flight, so a long link would limit it to 64 records a round trip. There the differing slots
+/// are divided among several <em>conversations</em>, which share the exchange's number. The other node keeps no state between steps, and
+/// need not know. While some pages are on the wire, others wait for the pace, so the two delays do not add up.
+/// </remarks>
 internal sealed class ExchangeClient(
     Func<ClusterSnapshot> cluster,
     IPeers links,
@@ -29,7 +34,9 @@ internal sealed class ExchangeClient(
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongLinkMin = TimeSpan.FromMilliseconds(10);
     private static readonly ExchangeLimits Limits = new();
+    private static readonly ExchangeLimits RowsOnly = new(SlotsMax: 0);
     private static readonly ExchangeLimits RefillLimits = new(ContainerBytes: 16 << 20);
     private static readonly ExchangeLimits RefillLimitsAlone = new(ContainerBytes: 256 << 20, MessageBytes: 1 << 20, MessageItems: 512); // where no client waits behind such a message
 
@@ -47,6 +54,10 @@ internal sealed class ExchangeClient(
     private const int SlotsLeast = 16; // in each of several exchanges at a time
     private const int SlotsMost = 256;
 
+    private const int ConversationsMax = 16;
+    private const int SlotsOfConversationMin = 8;
+
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _roundTrips = new(); // the shortest, which a busy or slow disk does not raise
     private readonly Dictionary<NodeId, int> _calls = []; // also the lock for itself
     private readonly PhantomSlots _phantoms = new(store.Trees);
 
@@ -65,6 +76,7 @@ internal sealed class ExchangeClient(
         var buffer = new ArrayBufferWriter<byte>();
         RoundsCodec.Write(request, buffer);
         Count(to, 1);
+        var sentAt = time.GetTimestamp();
         var reply = await links.CallAsync(
             to,
             cluster().Epoch,
@@ -78,6 +90,9 @@ internal sealed class ExchangeClient(
             pace.Slow();
             return null;
         }
+
+        var took = time.GetElapsedTime(sentAt);
+        _roundTrips.AddOrUpdate(to, took, (_, shortest) => took < shortest ? took : shortest);
 
         // Requests of clients may be waiting for a greeting.
         if (request is not RoundsRequest.Hello)
@@ -163,12 +178,12 @@ internal sealed class ExchangeClient(
 
     /// <summary>
     /// Fetches slots that this node does not know yet, in several exchanges at a time, each for some of the slots, so that some are known
-    /// soon and others can begin to move. Uses only one exchange while clients need the machine, too. Returns the results of the exchanges
-    /// that began.
+    /// soon and others can begin to move. Uses only one exchange while clients need the machine, too, and over a long link. Returns the
+    /// results of the exchanges that began.
     /// </summary>
     public async Task<IReadOnlyList<ExchangeResult>> RefillAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
     {
-        if (!pace.Foreground.IsAlone)
+        if (!pace.Foreground.IsAlone || IsFar(other))
         {
             return await RunAsync(other, slots, cancellationToken) is { } one ? [one] : [];
         }
@@ -208,6 +223,8 @@ internal sealed class ExchangeClient(
         }
     }
 
+    private bool IsFar(NodeId other) => _roundTrips.GetValueOrDefault(other) >= LongLinkMin;
+
     private Instant Now => new(time.GetElapsedTime(0, time.GetTimestamp()).Ticks);
 
     private async Task<ExchangeResult> ExchangeAsync(
@@ -218,16 +235,35 @@ internal sealed class ExchangeClient(
         CancellationToken cancellationToken
     )
     {
-        var exchange = new Exchange(
-            store.Trees,
-            slots,
-            default,
+        var limits =
             manner != ExchangeManner.Refills ? Limits
-                : pace.Foreground.IsAlone ? RefillLimitsAlone
-                : RefillLimits,
-            new Random((int)random.Next()),
-            manner
-        );
+            : pace.Foreground.IsAlone ? RefillLimitsAlone
+            : RefillLimits;
+        var isFar = IsFar(other);
+        var result = await ConverseAsync(other, number, slots, manner, isFar ? RowsOnly : limits, cancellationToken);
+        if (isFar && result.Problem is null)
+        {
+            var differing = result.Unfinished.ToArray();
+            var parts = differing.Chunk(Math.Max(SlotsOfConversationMin, (differing.Length + ConversationsMax - 1) / ConversationsMax));
+            result = result.ContinuedBy(
+                await Task.WhenAll(parts.Select(part => ConverseAsync(other, number, new SlotSet(part), manner, limits, cancellationToken)))
+            );
+        }
+
+        results.Count(result);
+        return result;
+    }
+
+    private async Task<ExchangeResult> ConverseAsync(
+        NodeId other,
+        ulong number,
+        SlotSet slots,
+        ExchangeManner manner,
+        ExchangeLimits limits,
+        CancellationToken cancellationToken
+    )
+    {
+        var exchange = new Exchange(store.Trees, slots, default, limits, new Random((int)random.Next()), manner);
         var step = exchange.Begin(Now);
         while (true)
         {
@@ -239,9 +275,7 @@ internal sealed class ExchangeClient(
                         is not RoundsAnswer.Stepped stepped
                     )
                     {
-                        var stopped = exchange.Stop("the other node did not answer, or has started over");
-                        results.Count(stopped);
-                        return stopped;
+                        return exchange.Stop("the other node did not answer, or has started over");
                     }
 
                     step = exchange.Answered(stepped.Answer, Now);
@@ -263,7 +297,6 @@ internal sealed class ExchangeClient(
                     step = exchange.Merged(await reader.MergeAsync(merge.Records, slots.Contains), Now);
                     break;
                 case ExchangeStep.Done done:
-                    results.Count(done.Result);
                     return done.Result;
                 default:
                     throw new InvariantException($"an unknown step: {step}");

@@ -245,8 +245,16 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             }
         }
 
+        // Other regions wait while this one brings missing data, so that little is left to cross a long link.
+        var (cluster, courses) = (_cluster(), _courses);
+        return await ExchangeDueAsync(courses.Where(each => cluster.IsNear(each.Key)))
+            || await ExchangeDueAsync(courses.Where(each => !cluster.IsNear(each.Key)));
+    }
+
+    private async Task<bool> ExchangeDueAsync(IEnumerable<KeyValuePair<NodeId, Course>> courses)
+    {
         var isFetching = false;
-        foreach (var (other, course) in _courses)
+        foreach (var (other, course) in courses)
         {
             if (IsDue(other, course))
             {

@@ -13,7 +13,8 @@ namespace Toystore.Node.Healing;
 /// <summary>
 /// Hands over the data that this node still has of slots that it no longer owns (docs/protocols/moves.md, rules 17, 21 and 22). No read
 /// uses these copies, and they hold floors back as long as they exist. This class gives them to the owners, and drops a slot when W of the
-/// owners have confirmed that they have all of it.
+/// owners have confirmed that they have all of it. With regions, that goes for the voters and for this region's owners, the two
+/// groups in which this node can have acknowledged writes.
 /// </summary>
 /// <remarks>
 /// <b>Order.</b> A floor claims that everything older is known here. So it is taken back on the disk before the data go: data without a
@@ -116,7 +117,7 @@ internal sealed class FormerCopies(
 
     private async Task GiveAsync(SlotSet slots)
     {
-        var now = cluster.Now.Whole;
+        var now = cluster.Now;
         var changed = SlotSet.ChangedAfter(now.Topology, _document);
         _document = now.Epoch.Number;
         foreach (var confirmed in _confirmed.Values)
@@ -126,7 +127,8 @@ internal sealed class FormerCopies(
 
         foreach (var member in now.Topology.Members.ToArray())
         {
-            var wanted = SlotSet.OwnedBy(now.Ring, member.Id);
+            var wanted = SlotSet.OwnedBy(now.Voters.Ring, member.Id);
+            wanted.UnionWith(SlotSet.OwnedBy(now.Local.Ring, member.Id));
             wanted.IntersectWith(slots);
             if (_confirmed.TryGetValue(member.Id, out var has))
             {
@@ -143,7 +145,7 @@ internal sealed class FormerCopies(
             }
         }
 
-        var given = new SlotSet(slots.ToArray().Where(slot => now.Ring.Groups.All(group => IsGiven(group, slot))));
+        var given = new SlotSet(slots.ToArray().Where(slot => IsGiven(now.Voters.Ring, slot) && IsGiven(now.Local.Ring, slot)));
         if (given.Count > 0)
         {
             await DropAsync(given);

@@ -24,7 +24,6 @@ internal sealed class Introductions(
     MetMembers met,
     SlotFloors floors,
     DotMint mint,
-    int members,
     ILogger logger
 )
 {
@@ -228,7 +227,7 @@ internal sealed class Introductions(
                 return;
             }
 
-            founds = known.IsNew && !_wasHere && _new.Count + 1 > members / 2;
+            founds = known.IsNew && !_wasHere && marks.AreEnoughToFound(_new);
             _isDecided = true;
         }
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -138,7 +137,7 @@ internal sealed class RecordMender(
     public void AddScanned(Key key)
     {
         var (ring, slot) = (cluster().Ring, Slot.Of(key));
-        if (CanBeGivenBack(ring.Voters.QuorumsOf(slot)) || ring.AllOwners(slot).Length == 1)
+        if (CanBeGivenBack(ring, slot) || ring.AllOwners(slot).Length == 1)
         {
             Add(key);
         }
@@ -156,8 +155,8 @@ internal sealed class RecordMender(
         }
     }
 
-    // N - W + 1 other owners have to be asked, and there are N - 1.
-    private static bool CanBeGivenBack(Quorums quorums) => quorums.Writes > 1;
+    // N - W + 1 other owners have to be asked, and there are N - 1. Regions have W = 2.
+    private static bool CanBeGivenBack(Ring ring, Slot slot) => !ring.Topology.Regions.IsEmpty || ring.QuorumsOf(slot).Writes > 1;
 
     private async Task SearchAsync(Slot slot, ReadOnlyMemory<byte> prefix)
     {
@@ -234,7 +233,7 @@ internal sealed class RecordMender(
         foreach (var key in damaged)
         {
             _stopping.Token.ThrowIfCancellationRequested();
-            if (await MendAsync(cluster().Local, key))
+            if (await MendAsync(cluster(), key))
             {
                 lock (_lock)
                 {
@@ -267,22 +266,19 @@ internal sealed class RecordMender(
     private async ValueTask<bool> MendAsync(ClusterSnapshot snapshot, Key key)
     {
         var slot = Slot.Of(key);
-        var (self, quorums) = (snapshot.PositionOfSelf(slot), snapshot.Ring.QuorumsOf(slot));
-        if (self < 0 || await replica.ReadRecordAsync(key, _stopping.Token) is { Unknowing: false })
+        if (!snapshot.Owns(slot) || await replica.ReadRecordAsync(key, _stopping.Token) is { Unknowing: false })
         {
             return true;
         }
 
         var isOnly = snapshot.Ring.AllOwners(slot).Length == 1;
-        if (!isOnly && !CanBeGivenBack(quorums))
+        if (!isOnly && !CanBeGivenBack(snapshot.Ring, slot))
         {
             store.Trees.Suspect(slot);
             return true;
         }
 
-        var mine = default(OwnerSet);
-        mine.Add(self);
-        switch (await healing.HealAsync(snapshot, key, mine, Deadline.After(patience, time)))
+        switch (await healing.HealOwnAsync(snapshot, key, Deadline.After(patience, time)))
         {
             case HealingEnd.Whole:
                 return true;

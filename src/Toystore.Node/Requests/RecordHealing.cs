@@ -1,9 +1,12 @@
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
@@ -18,6 +21,10 @@ namespace Toystore.Node.Requests;
 /// A record may be damaged again during the repair, and lose a newly acknowledged write that the other owners' answers lack. So an owner
 /// accepts a container as complete only if it carries the owner's stamp, which changes whenever a record is lost. Otherwise the owner
 /// refuses it and returns its stamp, and the others are asked again.
+/// <para>
+/// With regions, the sources depend on the groups of the damaged owner, and may be far away (docs/protocols/regions.md, rule 9). So each
+/// owner restores only its own records, and no read waits for that.
+/// </para>
 /// </remarks>
 internal sealed class RecordHealing(CoordinationParts parts)
 {
@@ -71,7 +78,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
         var quorums = cluster.Ring.QuorumsOf(slot);
         var others = quorums.Copies - quorums.Writes + 1;
         var all = cluster.Ring.AllOwners(slot).Length;
-        if ((others >= quorums.Copies && all > 1) || all > OwnerSet.OwnersMax)
+        if ((others >= quorums.Copies && all > 1) || all > OwnerSet.OwnersMax || HasGroups(cluster, slot))
         {
             return HealingEnd.Open;
         }
@@ -118,6 +125,56 @@ internal sealed class RecordHealing(CoordinationParts parts)
         }
     }
 
+    /// <summary>Restores this node's record of a key that it owns.</summary>
+    public ValueTask<HealingEnd> HealOwnAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    {
+        if (HasGroups(cluster, Slot.Of(key)))
+        {
+            return HealFromGroupsAsync(cluster.Whole, key, deadline);
+        }
+
+        var own = default(OwnerSet);
+        own.Add(cluster.Voters.PositionOfSelf(Slot.Of(key)));
+        return HealAsync(cluster.Voters, key, own, deadline);
+    }
+
+    private static bool HasGroups(ClusterSnapshot cluster, Slot slot) =>
+        !cluster.Topology.Regions.IsEmpty && cluster.Whole.Ring.AllOwners(slot).Length > 1;
+
+    private async ValueTask<HealingEnd> HealFromGroupsAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
+    {
+        var slot = Slot.Of(key);
+        var arrival = new Arrival(IsForeign: false, default, parts.Replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
+        var answers = await AskAllAsync(cluster, key, deadline);
+        var (knowing, answered, merged) = (default(OwnerSet), default(OwnerSet), Container.Empty);
+        for (var owner = 0; owner < answers.Length; owner++)
+        {
+            if (answers[owner] is { } held)
+            {
+                merged = merged.Merge(held.Container);
+                answered.Add(owner);
+                if (!held.Unknowing)
+                {
+                    knowing.Add(owner);
+                }
+            }
+        }
+
+        var sources = new RefillSources(cluster.Ring, slot, cluster.Self, knowing, answered);
+        if (!sources.CoverLoss() && !sources.AreAllOwners)
+        {
+            return HealingEnd.Open;
+        }
+
+        if (knowing.Count == 0 && merged.IsEmpty)
+        {
+            return HealingEnd.NobodyHasAny;
+        }
+
+        var local = await parts.Replica.MergeAsync(key, merged, Durability.Fsync, completes: true, arrival);
+        return await local.Stored == StoreWrite.Done && local.Refusal == CopyRefusal.None ? HealingEnd.Whole : HealingEnd.Open;
+    }
+
     private async ValueTask<ReadQuorum?> ReadSomeAsync(ClusterSnapshot cluster, Key key, int needed, Deadline deadline)
     {
         var gathering = new ReadGathering(parts, home: null).Begin(
@@ -141,11 +198,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
         var slot = Slot.Of(key);
         var owners = cluster.Ring.AllOwners(slot).ToArray();
         var readable = cluster.Ring.Owners(slot).Length;
-        var answers = await Task.WhenAll(
-            owners.Select(owner =>
-                cluster.IsMember(owner) ? AskAsync(cluster, owner, key, deadline) : Task.FromResult<PeerReply.Held?>(null)
-            )
-        );
+        var answers = await AskAllAsync(cluster, key, deadline);
         var read = new ReadQuorum(readable, needed: 1, owners.Length - readable);
         for (var owner = 0; owner < owners.Length; owner++)
         {
@@ -174,6 +227,14 @@ internal sealed class RecordHealing(CoordinationParts parts)
 
         return read;
     }
+
+    private Task<PeerReply.Held?[]> AskAllAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
+        Task.WhenAll(
+            cluster
+                .Ring.AllOwners(Slot.Of(key))
+                .ToArray()
+                .Select(owner => cluster.IsMember(owner) ? AskAsync(cluster, owner, key, deadline) : Task.FromResult<PeerReply.Held?>(null))
+        );
 
     private async Task<PeerReply.Held?> AskAsync(ClusterSnapshot cluster, NodeId owner, Key key, Deadline deadline)
     {

@@ -35,8 +35,8 @@ internal static class MoveMutations
                 "Who gains a slot knows it when it has merged from one old owner.",
                 new Edit(
                     Refilling,
-                    "_knowing[slot.Index] |= knew ? bit : 0;",
-                    "_knowing[slot.Index] |= IsPlanted && placement.Stage != MoveStage.Settled ? uint.MaxValue : knew ? bit : 0;"
+                    "isLacking && (sources.CoverLoss()",
+                    "isLacking && ((IsPlanted && _ring.StageOf(slot) != MoveStage.Settled) || sources.CoverLoss()"
                 )
             ),
             new(

@@ -6,7 +6,7 @@ internal static class RefillMutations
     private const string Reading = "src/Toystore.Node/Copies/Replica.Reading.cs";
     private const string Meeting = "src/Toystore.Node/Healing/Introductions.cs";
     private const string Life = "src/Toystore.Node/Copies/DiskLife.cs";
-    private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
+    private const string Sources = "src/Toystore.Core/Healing/RefillSources.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -38,9 +38,9 @@ internal static class RefillMutations
             "refilled-by-one",
             "An owner that has lost something knows again when it has merged from one other.",
             new Edit(
-                Refilling,
-                "&& (Count(slot, placement, placement.Old) >= placement.OldQuorums.Covering",
-                "&& (Count(slot, placement, placement.Old) >= (IsPlanted ? 1 : placement.OldQuorums.Covering)"
+                Sources,
+                "Count(group.Old) >= group.OldQuorums.Covering",
+                "Count(group.Old) >= (IsPlanted ? 1 : group.OldQuorums.Covering)"
             )
         )
         {

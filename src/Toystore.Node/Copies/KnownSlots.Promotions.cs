@@ -1,0 +1,72 @@
+using Toystore.Core.Healing;
+using Toystore.Core.Placement;
+
+namespace Toystore.Node.Copies;
+
+/// <content>
+/// The slots in which this node is <em>promoted</em>: it owns them already, and becomes a voter (docs/protocols/regions.md, rule 10). It
+/// copies their votes in stage 1, as a gaining owner does. But the slots stay known, also on the disk, because local keys need them
+/// meanwhile. So each process copies the votes again, until stage 2 proves that one has reported them. All methods require the lock.
+/// </content>
+internal sealed partial class KnownSlots
+{
+    private SlotSet _promoted;
+
+    private SlotSet Promoted() =>
+        VotedOf(
+            new SlotSet(
+                _ring
+                    .Voters.SlotsGainedBy(_self)
+                    .ToArray()
+                    .Where(slot => _ring.StageOf(slot) == MoveStage.ReadOld && _ring.Placement(slot).Old.Contains(_self))
+            )
+        );
+
+    // Returns the promoted slots in which nothing is lost.
+    private SlotSet OnlyPromoted()
+    {
+        var slots = _promoted.Copy();
+        slots.ExceptWith(_missing.Lost);
+        return slots;
+    }
+
+    // Votes count only for the since under which they were copied: in a topology that this node has missed, it may not have been a voter.
+    private void FollowPromotions(ulong before)
+    {
+        var changed = SlotSet.ChangedAfter(_ring.Topology, before);
+        var ended = OnlyPromoted();
+        ended.IntersectWith(changed);
+        _promoted = Promoted();
+        changed.IntersectWith(_promoted);
+        _missing = _missing.Without(ended).Including(changed);
+    }
+
+    // Returns the slots in which this node has turned from a follower into a voter, and in which it may have voted with another disk.
+    private SlotSet ForgottenPromotionsOf(SlotSet followed)
+    {
+        var slots = VotedOf(followed);
+        if (!IsInDoubt())
+        {
+            slots.ExceptWith(_promoted);
+        }
+
+        return slots;
+    }
+
+    // Returns the slots that this node owns without voting.
+    private SlotSet FollowedIn(Ring ring)
+    {
+        var slots = SlotSet.OwnedBy(ring, _self);
+        slots.ExceptWith(SlotSet.OwnedBy(ring.Voters, _self));
+        return slots;
+    }
+
+    // Returns the given slots in which this node votes, and which have other owners. It needs no votes of any other slot.
+    private SlotSet VotedOf(SlotSet slots)
+    {
+        var voted = SlotSet.OwnedBy(_ring.Voters, _self);
+        voted.IntersectWith(_shared);
+        voted.IntersectWith(slots);
+        return voted;
+    }
+}
