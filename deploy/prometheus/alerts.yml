@@ -66,8 +66,16 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Data deleted in the last {{ $value | humanizeDuration }} still takes up space: a member is down, or cannot complete anti-entropy. `toystore repair status` shows which."
+          summary: "Data deleted in the last {{ $value | humanizeDuration }} still takes up space: a member is down, a region is cut off, or a member cannot complete anti-entropy. `toystore repair status` shows which."
           runbook: docs/operations/monitoring.md#toystore-repair-status
+
+      - alert: ToystoreRegionLags
+        expr: max by (job, toystore_region_target) (toystore_region_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Owners in the region {{ $labels.toystore_region_target }} lack writes that are up to {{ $value | humanizeDuration }} old. `toystore region status` shows whether its members are down. If they are up, check the link between the regions."
+          runbook: docs/operations/monitoring.md#the-lag-of-a-region
 
       - alert: ToystoreCollectionsDoNotFit
         expr: rate(toystore_collection_reloaded_bytes_total[5m]) > 1048576
@@ -110,7 +118,9 @@ groups:
           runbook: docs/operations/caches.md#the-size
 
       - alert: ToystoreBackupOld
-        expr: min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_interval_seconds > 0)
+        expr: |
+          min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_interval_seconds > 0)
+            and min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_duration_seconds)
         for: 5m
         labels: { severity: warning }
         annotations:

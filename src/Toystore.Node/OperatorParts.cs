@@ -22,10 +22,12 @@ internal sealed class OperatorParts
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
     private readonly RecentVitals _vitals;
+    private readonly RegionLags _lags;
 
     public OperatorParts(
         NodeBasis basis,
         CopyParts copies,
+        RequestParts requests,
         HealingParts healing,
         JobParts jobs,
         EvictionParts eviction,
@@ -38,6 +40,7 @@ internal sealed class OperatorParts
         _settings = basis.Options.SharedValues();
         _started = seams.Time.GetTimestamp();
         _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
+        _lags = new RegionLags(cluster, requests.Coordination.Followers, copies.Hints, healing.Results, seams.Time);
         Samples = seams.Events is null
             ? null
             : new LoadHistory(basis.Counters, basis.Foreground.Latencies, seams.Store, seams.Process, seams.Time)
@@ -58,6 +61,7 @@ internal sealed class OperatorParts
         {
             StoreMetrics.Publish(meter, seams.Store);
             HintMetrics.Publish(meter, copies.Hints, basis.Counters, seams.Time);
+            _lags.Publish(meter);
             MoveMetrics.Publish(meter, () => cluster.Now.Topology);
             HealingMetrics.Publish(meter, healing.Results, basis.Counters, healing.Repairs);
             PeerMetrics.Publish(meter, peers, () =>
@@ -133,6 +137,7 @@ internal sealed class OperatorParts
                             tally.AgeAt(UnixTime.From(seams.Time.GetUtcNow())).TotalSeconds
                         )),
                 ],
+            Lag = _lags.Measure(),
             HintsDelivered = counters.DeliveredHints,
             HintsDropped = counters.DroppedHints,
             SlotsUnknown = _copies.Known.LackingCount,

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Copies;
 
 namespace Toystore.Node.Healing;
 
@@ -122,6 +123,36 @@ internal sealed class ExchangeResults
         }
     }
 
+    /// <summary>Notes a write that another owner has missed and that has no hint, if this node can repair its slot.</summary>
+    public void NoteMissed(NodeId other, Slot slot)
+    {
+        lock (_lock)
+        {
+            if (_pages.TryGetValue(other, out var page) && page.Shared.Contains(slot))
+            {
+                var missed = page.Missed ??= new MissedWrites(_time.GetTimestamp());
+                missed.Count++;
+                missed.Last = _time.GetTimestamp();
+                missed.Slots.Add(slot);
+            }
+        }
+    }
+
+    /// <summary>Returns the writes of <see cref="NoteMissed"/>. An owner's writes count until all their slots are repaired.</summary>
+    public List<OwedWrites> Unrepaired()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. from page in _pages
+                let missed = page.Value.Missed
+                where missed is not null
+                select new OwedWrites(page.Key, missed.Count, _time.GetElapsedTime(missed.First)),
+            ];
+        }
+    }
+
     /// <summary>Begins an exchange, and returns its slots: one, or all that both nodes own.</summary>
     public SlotSet Begin(NodeId other, Slot? slot)
     {
@@ -151,6 +182,13 @@ internal sealed class ExchangeResults
 
             var entry = slot is { } one ? page.Of(one) : page.All;
             entry.End(_time, result, unfinished);
+            if (result is not null && page.Missed is { } missed && missed.Last < entry.Underway)
+            {
+                missed.Slots.ExceptWith(result.Settled);
+                missed.Slots.IntersectWith(page.Shared);
+                page.Missed = missed.Slots.Count == 0 ? null : missed;
+            }
+
             if (slot is { } done && !entry.IsOrdered)
             {
                 page.Forget(SlotsRemembered, done);
@@ -201,6 +239,7 @@ internal sealed class ExchangeResults
         public SlotSet Shared = shared; // replaced, never changed
         public readonly Entry All = new();
         public readonly List<(Slot Slot, Entry Entry)> Slots = [];
+        public MissedWrites? Missed;
 
         public Entry Of(Slot slot)
         {
@@ -225,6 +264,15 @@ internal sealed class ExchangeResults
                 }
             }
         }
+    }
+
+    /// <summary>The writes that only an exchange can bring to another owner, with the timestamps of the first and the last.</summary>
+    private sealed class MissedWrites(long first)
+    {
+        public readonly long First = first;
+        public readonly SlotSet Slots = new();
+        public long Last;
+        public long Count;
     }
 
     /// <summary>The last exchange about everything, or about one slot.</summary>
