@@ -81,6 +81,7 @@ internal sealed class HealingParts
         };
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);
         Results = new ExchangeResults(seams.Time, Rounds.Sharing());
+        hints.Missed += Results.NoteMissed;
         Run = new ExchangeClient(
             () => cluster.Now.Whole,
             links,

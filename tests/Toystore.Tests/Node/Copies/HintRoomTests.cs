@@ -34,6 +34,14 @@ public sealed class HintRoomTests
     }
 
     [Fact]
+    public void Small_pages_wait_only_for_each_other_and_delay_large_ones()
+    {
+        var room = new HintRoom(1 << 20, new FakeTimeProvider());
+        var small = new PeerRequest.AskRoom(Hints: 16, Bytes: 240 << 10, Share: 64);
+        Assert.Equal([0.0, 0.5, 0.0, 0.25, 1.5], new[] { Page, Page, small, small, Page }.Select(page => Granted(room.Ask(page))));
+    }
+
+    [Fact]
     public void Idle_time_does_not_allow_a_burst()
     {
         var time = new FakeTimeProvider();
