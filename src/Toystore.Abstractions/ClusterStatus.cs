@@ -340,7 +340,7 @@ public sealed record RingStatus(string Epoch, int Slots, IReadOnlyList<SlotRange
     public IReadOnlyList<RingMember> Members { get; init; } = [];
 }
 
-/// <summary>A member with its addresses for clients.</summary>
+/// <summary>A member with its addresses for clients. A node reports none for the members of other regions.</summary>
 /// <param name="Id">The node id.</param>
 /// <param name="Http">The address for HTTP clients; null if there is none.</param>
 /// <param name="Redis">The address for Redis clients; null if there is none.</param>

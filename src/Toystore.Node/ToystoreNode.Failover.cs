@@ -2,17 +2,23 @@ using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
 /// <content>The state by which Sentinels and load balancers move clients to a node that can write.</content>
 public sealed partial class ToystoreNode
 {
+    private const string WitnessRefusal =
+        "This node is in a witness region, which only votes and serves no keys. Use a node of another region.";
+
     private volatile QuorumMonitor? _quorum;
 
     /// <inheritdoc/>
     public string? WriteProblem =>
-        _node is { Up.IsCompletedSuccessfully: true, Departure: null } ? _quorum?.Problem : Problem ?? "The node is starting.";
+        _node is not { Up.IsCompletedSuccessfully: true, Departure: null } ? Problem ?? "The node is starting."
+        : IsWitness ? WitnessRefusal
+        : _quorum?.Problem;
 
     /// <summary>The number of members that this node reaches, including itself.</summary>
     internal int ReachableMembers => _quorum?.Reachable ?? 1;
@@ -22,6 +28,20 @@ public sealed partial class ToystoreNode
 
     /// <summary>The Sentinel's listening port minus the Redis listening port; null without a Sentinel.</summary>
     internal int? SentinelPortOffset { get; set; }
+
+    private bool IsWitness => _node?.Engine is { Snapshot.IsWitness: true };
+
+    // The engine, if it takes clients' requests for keys.
+    private NodeEngine? Serving =>
+        _node is { Up.IsCompletedSuccessfully: true, Engine: { Snapshot.IsWitness: false } engine } ? engine : null;
+
+    private string WhyNotServing => Problem ?? (IsWitness ? WitnessRefusal : "The node is starting.");
+
+    /// <summary>Returns the status of only the members in this node's region; null without regions, or until the node is up.</summary>
+    internal async ValueTask<ClusterStatus?> RegionStatusAsync() =>
+        _node is { Up.IsCompletedSuccessfully: true, Engine: { Snapshot.Region: not null } engine }
+            ? await engine.View.StatusAsync(onlyNear: true, CancellationToken.None).ThenOnPool()
+            : null;
 
     // A container publishes other ports than it listens at. The Sentinel's is taken to be shifted as far as the announced Redis port.
     private string? SentinelAddress()

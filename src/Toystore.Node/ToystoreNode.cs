@@ -201,8 +201,8 @@ public sealed partial class ToystoreNode
     /// <summary>The level of the cluster; null before the node knows it.</summary>
     internal int? Level => _node?.Engine?.Snapshot.Topology.Level.Number;
 
-    /// <summary>The quorums of the cluster; null before the node knows them.</summary>
-    internal Quorums? Quorums => _node?.Engine?.Snapshot.Ring.QuorumsOf(default);
+    /// <summary>The quorums of the cluster, or of this node's region; null before the node knows them.</summary>
+    internal Quorums? Quorums => _node?.Engine?.Snapshot.Local.Ring.QuorumsOf(default);
 
     /// <summary>The durability of the writes that this node coordinates.</summary>
     internal WriteDurability Durability => _options.Durability;
@@ -218,9 +218,7 @@ public sealed partial class ToystoreNode
     /// requests, or has just stood still: what it then receives may be outdated.
     /// </summary>
     internal RequestBatch? BatchAfter(RequestBatch? last) =>
-        _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } && _standstill?.IsJustOver(_time.GetTimestamp()) != true
-            ? engine.BatchAfter(last)
-            : null;
+        Serving is { } engine && _standstill?.IsJustOver(_time.GetTimestamp()) != true ? engine.BatchAfter(last) : null;
 
     /// <summary>
     /// Returns what runs commands on collections, transactions and scripts; null, with the reason, while the node takes none. After it has
@@ -229,11 +227,11 @@ public sealed partial class ToystoreNode
     internal CommandRouter? CommandsFor(bool writes, out string problem)
     {
         var isOutdated = writes && _standstill?.IsJustOver(_time.GetTimestamp()) == true;
-        var commands = !isOutdated && _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Commands : null;
+        var commands = isOutdated ? null : Serving?.Commands;
         problem =
             commands is not null ? ""
             : isOutdated ? StoodStill
-            : Problem ?? "The node is starting.";
+            : WhyNotServing;
         return commands;
     }
 
@@ -244,10 +242,7 @@ public sealed partial class ToystoreNode
     internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.Owns(Slot.Of(key));
 
     // Before there is a topology, no owner can be asked.
-    private IToystore Store =>
-        _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.Store
-            : new WaitingStore(Problem ?? "The node is starting.");
+    private IToystore Store => Serving?.Store ?? new WaitingStore(WhyNotServing);
 
     // Writes that clients had sent before the process stood still may have been made anew elsewhere.
     private IToystore Writes => _standstill?.IsJustOver(_time.GetTimestamp()) != true ? Store : new WaitingStore(StoodStill);

@@ -70,15 +70,19 @@ public sealed partial class Swim
         }
 
         var isNews = haveFactsChanged;
-        if (news.Standing.Overrides(contact.Standing))
+
+        // When a cut between regions ends, the other side may still be spreading the deaths of this one. A suspect can refute that.
+        var isDoubtful = news.Standing.State == MemberState.Dead && contact.IsLive && IsNear(news.Node) && !IsNear(news.By);
+        var standing = isDoubtful ? news.Standing with { State = MemberState.Suspect } : news.Standing;
+        if (standing.Overrides(contact.Standing))
         {
-            contact.Standing = news.Standing;
-            contact.By = news.Standing.State is MemberState.Suspect or MemberState.Dead ? news.By : default;
+            contact.Standing = standing;
+            contact.By = standing.State is MemberState.Suspect or MemberState.Dead ? news.By : default;
             contact.Since = now + _notLived;
             contact.Suspicion = null;
             isNews = true;
         }
-        else if (news.Standing == contact.Standing && (contact.Suspicion?.Confirm(news.By) ?? false))
+        else if (standing == contact.Standing && (contact.Suspicion?.Confirm(news.By) ?? false))
         {
             contact.By = news.By;
 

@@ -104,6 +104,9 @@ public sealed partial class Swim
     /// <summary>The epoch of the topology that this node has, sent with every packet.</summary>
     public Epoch Topology { get; set; }
 
+    /// <summary>The test for a member of this node's region. By default all members pass it.</summary>
+    public Func<NodeId, bool> IsNear { get; set; } = static _ => true;
+
     /// <summary>All members as of now. An immutable snapshot, made on demand if something has changed.</summary>
     public MembershipSnapshot View => _view is { } view && view.Version == _version ? view : _view = MakeView();
 

@@ -94,6 +94,21 @@ public sealed class RegionLayout
         return null;
     }
 
+    /// <summary>True if a local prefix begins with a prefix of keys, in whichever database.</summary>
+    public bool HasLocalPrefixWithin(ReadOnlySpan<byte> prefix)
+    {
+        var name = prefix[Databases.PrefixOf(Databases.OfPrefix(prefix)).Length..];
+        foreach (var local in _prefixes)
+        {
+            if (local.AsSpan().StartsWith(name))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>True if another layout has the same regions, voting regions and prefixes.</summary>
     public bool IsSameAs(RegionLayout other) =>
         All.SequenceEqual(other.All) && Voting.SequenceEqual(other.Voting) && LocalPrefixes.SequenceEqual(other.LocalPrefixes);

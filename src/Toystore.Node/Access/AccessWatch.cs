@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
@@ -60,6 +61,12 @@ internal sealed class AccessWatch(
 
     private static bool IsKnownToFormer(SessionKey? key, Topology topology) => topology.Former is [.., var last] && key?.Since <= last.Gone;
 
+    // With regions, most members can be cut off from the acceptors, which go on changing users.
+    private IEnumerable<NodeId> Deciders() =>
+        agreement.Edition!.Topology is { Regions.IsEmpty: true } topology
+            ? topology.Members.ToArray().Select(static member => member.Id)
+            : agreement.Newest!.Acceptors.ToArray().Select(static acceptor => acceptor.Node);
+
     private async Task WatchAgeAsync(TimeSpan age)
     {
         await agreement.First;
@@ -69,7 +76,7 @@ internal sealed class AccessWatch(
             {
                 // A member with a later topology may have other users, so its answer counts only once this node has that topology too.
                 var asked = time.GetTimestamp();
-                var all = await members.AskAllAsync(PeerRequest.AskAccess.Standing, _stopping.Token);
+                var all = await members.AskAsync(Deciders(), PeerRequest.AskAccess.Standing, _stopping.Token);
                 var own = agreement.Epoch;
                 var agreeing = all.Count(member => member.Standing is { } its && its.Lineage == own.Lineage && its.Number <= own.Number);
                 heard = agreeing > all.Length / 2 ? asked : heard;

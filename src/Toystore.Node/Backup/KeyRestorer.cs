@@ -56,6 +56,11 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         RequestRules.Check(entry.Key)
         ?? entry.Versions.Select(RequestRules.Check).FirstOrDefault(static problem => problem is not null)
         ?? (entry.Part is { Elements.Count: > 0 } part ? ElementRules.Check(part.Type, part.Elements, OptionsOf(part)) : null)
+        ?? (
+            entry.Part is not null && parts.Cluster.Now.Topology.Regions.LocalPrefixOf(entry.Key.Span) is { } prefix
+                ? $"A collection cannot have the local prefix '{prefix}'. Restore it under another prefix with --to, or make the prefix global."
+                : null
+        )
         ?? (entry.IsBare && batch.Mode != RestoreMode.Exact ? "Only an exact restore deletes keys." : null)
         ?? (
             entry.Versions.Max(static version => version?.Bytes.Length) is { } bytes && bytes > parts.Limits.ValueBytesMax
@@ -66,7 +71,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     // isUnchanged: the result of comparing a collection with the entry; null before that is done.
     private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry, bool? isUnchanged = null)
     {
-        var (cluster, key, slot) = (parts.Cluster.Now, entry.Key, Slot.Of(entry.Key));
+        var (cluster, key, slot) = (parts.Cluster.Now.For(entry.Key), entry.Key, Slot.Of(entry.Key));
         var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
         var reading = await coordinator.Reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
         if (reading.Container is not { } held)
@@ -230,6 +235,11 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         }
 
         var written = await gathering.DecideAsync();
+        if (written.State != WriteState.NotDone)
+        {
+            parts.Followers.Send(cluster, slot, store);
+        }
+
         _ = Mint(0, written.TooLow); // the next try is above that mark
         return written.State == WriteState.Done
             ? (outcome, null)

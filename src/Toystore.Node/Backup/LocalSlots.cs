@@ -48,7 +48,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
         CancellationToken cancellationToken
     )
     {
-        var owned = request.Slots.Where(slot => cluster.PositionToRead(slot) >= 0).ToList();
+        var owned = request.Slots.Where(slot => cluster.Whole.PositionToRead(slot) >= 0).ToList();
         var known = owned.Where(Knows).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
         var (found, covered) = (new List<HeldKey>(), default(ScanPosition?));
         if (request.Detail != SlotDetail.Hashes)

@@ -13,6 +13,7 @@ namespace Toystore.Node.Backup;
 /// <summary>
 /// Reads slots for a backup: a quorum read of many keys at once, from all members. They are asked for their hints first, and for their
 /// own copies afterwards. A hint is dropped only after owners have it, so in this order a write on its way is seen in one of its places.
+/// With regions, only the members of the groups that serve the prefix are asked (regions.md, rule 15).
 /// </summary>
 internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, CommandRouter commands)
 {
@@ -29,8 +30,8 @@ internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, Comm
         for (var deadline = Deadline.After(Patience, parts.Time); !deadline.HasPassed(parts.Time); )
         {
             var cluster = parts.Cluster.Now;
-            var request = RequestOf(query, Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / cluster.Topology.Members.Length));
-            var members = cluster.Topology.Members.ToArray().Select(static member => member.Id).ToList();
+            var members = cluster.MembersOf(cluster.ViewsOf(query.Prefix));
+            var request = RequestOf(query, Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / Math.Max(1, members.Count)));
             var hints = await Task.WhenAll(members.Select(member => AskAsync(cluster, member, request, cancellationToken)));
             var copies = await Task.WhenAll(
                 members.Select(

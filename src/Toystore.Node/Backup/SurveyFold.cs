@@ -19,11 +19,12 @@ internal sealed record SlotImages(SlotSnapshot Snapshot, SnapshotRecords? Record
 /// <summary>
 /// Merges the answers of a <see cref="SlotSurvey"/>, and decides which slots are whole. An acknowledged write is at W members, each an
 /// owner or a stand-in, and any member may have stood in. So none is missing while fewer than W members are silent, or own the slot and do
-/// not know it.
+/// not know it. With regions, that must hold in each group that serves the prefix.
 /// </summary>
 internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots request, MemberAnswer[] answers, UnixTime now)
 {
     private readonly List<BackupEntry> _entries = [];
+    private readonly ClusterSnapshot[] _views = cluster.ViewsOf(request.Prefix.Span);
     private readonly NodeId[] _silent =
     [
         .. answers.Where(static answer => answer.Copies is not PeerReply.Slots).Select(static answer => answer.Member),
@@ -93,15 +94,18 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
 
     private SlotState Fold(Slot slot, Knower[] knowers, ReadOnlySpan<Record> records, SlotImages? images)
     {
-        var quorums = cluster.Ring.QuorumsOf(slot);
-        NodeId[] lacking =
-        [
-            .. _silent.Union(cluster.Ring.Owners(slot).ToArray().Except(knowers.Select(static knower => knower.Owner))).Order(),
-        ];
+        var (quorums, lacking) = _views
+            .Select(view => (Quorums: view.Ring.QuorumsOf(slot), Lacking: LackingIn(view.Ring, slot, knowers)))
+            .MinBy(static group => group.Quorums.Writes - group.Lacking.Length);
         var doubt = lacking.Length < quorums.Writes ? null : $"{string.Join(", ", lacking)} did not answer, or had lost their copies";
 
+        // Collections are read from the voters, unless the prefix is local and has none.
+        var ring = _views[0].Ring;
+        var voters = Array.FindAll(knowers, knower => ring.IsOwner(slot, knower.Owner));
+        var strictWrites = ring.QuorumsOf(slot).Strict.Writes;
+
         // Members that do not answer may have stood in, and a write may need fewer owners than a strict quorum has.
-        var mayHaveFewOwners = quorums.Writes < quorums.Strict.Writes || _silent.Except(cluster.Ring.Owners(slot).ToArray()).Any();
+        var mayHaveFewOwners = ring.QuorumsOf(slot).Writes < strictWrites || SilentIn(ring, slot).Except(ring.Owners(slot).ToArray()).Any();
         if (request.Detail == SlotDetail.Hashes)
         {
             var roots = knowers.Select(static knower => knower.Knows.Root).Distinct().ToList();
@@ -127,7 +131,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             var image = records[count - 1].IsImage ? records[count - 1].Held.Container : null;
             var copies = records[..(image is null ? count : count - 1)];
             var (merged, damaged) = Merge(knowers, copies);
-            var mayBeMissed = image is null && IsOfCollection(copies) && HoldersOf(knowers, copies, merged) < quorums.Strict.Writes;
+            var mayBeMissed = image is null && IsOfCollection(copies) && HoldersOf(voters, copies, merged) < strictWrites;
 
             // With the hash of a record that the backup lacks, later backups would skip the slot as soon as all owners have that.
             hash = mayBeMissed || image is not null ? null : hash ^ VersionsHash.Of(records[0].At.Hash, merged).Value;
@@ -142,6 +146,13 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
 
         return new SlotState(slot.Index, hash, doubt, knowers.Length == 0) { HasLostSnapshot = images is { Records: null } };
     }
+
+    private NodeId[] LackingIn(Ring ring, Slot slot, Knower[] knowers) =>
+        [.. SilentIn(ring, slot).Union(ring.Owners(slot).ToArray().Except(knowers.Select(static knower => knower.Owner))).Order()];
+
+    // An owner in another group has not counted towards any write of this one.
+    private IEnumerable<NodeId> SilentIn(Ring ring, Slot slot) =>
+        _silent.Where(member => ring.IsOwner(slot, member) || ring.IsStandIn(slot, member));
 
     // True if a key has a write that is neither in its image nor the leader's own. It may have been acknowledged before the snapshot.
     private bool HasUnseenWrite(Slot slot, Container merged, Container image, ActorId leader)

@@ -36,6 +36,7 @@ internal sealed class ClusterSnapshot
         View = view;
         Voters = voters ?? this;
         Region = topology.RegionOf(self);
+        IsWitness = topology.Regions.Find(Region) is { IsWitness: true };
         StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
         _owned = ring.OwnedWords(self).ToArray();
     }
@@ -54,6 +55,9 @@ internal sealed class ClusterSnapshot
 
     /// <summary>The name of this node's region; null without regions.</summary>
     public string? Region { get; }
+
+    /// <summary>True if this node's region is a witness, which serves no clients.</summary>
+    public bool IsWitness { get; }
 
     /// <summary>The view for global keys, ballots and rounds.</summary>
     public ClusterSnapshot Voters { get; }
@@ -91,6 +95,16 @@ internal sealed class ClusterSnapshot
         View == OwnerView.Whole ? newer.Whole
         : View == OwnerView.Voters ? newer.For(key)
         : newer.For(key, View == OwnerView.Fallback, Ring.Region);
+
+    /// <summary>Returns the views that serve the keys with a prefix: <see cref="Voters"/>, <see cref="Local"/>, or both in turn.</summary>
+    public ClusterSnapshot[] ViewsOf(ReadOnlySpan<byte> prefix) =>
+        IsLocal(prefix) ? [Local]
+        : Topology.Regions.HasLocalPrefixWithin(prefix) ? [Voters, Local]
+        : [Voters];
+
+    /// <summary>Returns the members that take part in the quorums of any of some views, ascending.</summary>
+    public List<NodeId> MembersOf(params ClusterSnapshot[] views) =>
+        [.. Topology.Members.ToArray().Select(static member => member.Id).Where(id => views.Any(view => view.Ring.Involves(id)))];
 
     /// <summary>True if a key has a local prefix.</summary>
     public bool IsLocal(ReadOnlySpan<byte> key) => Topology.Regions.HasLocalKeys && Topology.Regions.LocalPrefixOf(key) is not null;

@@ -146,7 +146,7 @@ internal sealed class CacheIndex(CacheMemory memory, RecentReads reads)
         bool IsGone(Slot slot, UnixTime expiresAt)
         {
             NoteExpiry(expiresAt, now);
-            return expiresAt <= now || !cluster.Owns(slot);
+            return expiresAt <= now || !cluster.Whole.Owns(slot);
         }
     }
 

@@ -108,7 +108,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
 
         void Visit(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
-            if (!cluster.Owns(place.Slot) || (!ElementKeys.Has(name) && !IsLiveInCache(place, name, bytes)))
+            if (!cluster.Whole.Owns(place.Slot) || (!ElementKeys.Has(name) && !IsLiveInCache(place, name, bytes)))
             {
                 return;
             }

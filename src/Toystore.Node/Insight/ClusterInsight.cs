@@ -46,7 +46,7 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
     {
         var scan = new SizeScan(prefix);
         var nextReport = Deadline.After(TimeSpan.Zero, parts.Time);
-        while (scan.Next(parts.Cluster.Now.Ring) is var (owner, query))
+        while (scan.Next(parts.Cluster.Now.Local.Ring) is var (owner, query))
         {
             if (nextReport.HasPassed(parts.Time))
             {

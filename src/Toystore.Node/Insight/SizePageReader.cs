@@ -59,7 +59,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
     private static long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
         (long)key.Length + record.Length + LargeRecord.MissingLengthOf(record);
 
-    private bool HasWhole(Slot slot) => parts.Cluster.Now.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false;
+    private bool HasWhole(Slot slot) => parts.Cluster.Now.Whole.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false;
 
     // Counts the next keys of a slot. Returns true at its end.
     private async ValueTask<bool> AdvanceAsync(Slot slot, CancellationToken cancellationToken)

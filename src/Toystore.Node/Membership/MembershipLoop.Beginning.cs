@@ -34,6 +34,7 @@ internal sealed partial class MembershipLoop
             // The keys and the topology may have changed while the disk reserved incarnations.
             swim.Seal = Keys.NewSeal();
             swim.Topology = _topology;
+            swim.IsNear = IsNear;
             if (places != _places)
             {
                 swim.Admit(Now, _places.Has);

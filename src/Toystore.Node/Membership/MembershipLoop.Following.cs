@@ -44,13 +44,15 @@ internal sealed partial class MembershipLoop
         Finish(after);
     }
 
+    private bool IsNear(NodeId node) => _places.Topology.RegionOf(node) == _member.Region;
+
     /// <summary>The addresses of the members in one topology.</summary>
-    private sealed record Places(Dictionary<NodeId, Endpoint> Endpoints, Dictionary<Endpoint, NodeId> Nodes)
+    private sealed record Places(Dictionary<NodeId, Endpoint> Endpoints, Dictionary<Endpoint, NodeId> Nodes, Topology Topology)
     {
         public static Places Of(Topology topology)
         {
             var endpoints = topology.Members.ToArray().ToDictionary(member => member.Id, member => member.PeerEndpoint);
-            return new Places(endpoints, endpoints.ToDictionary(each => each.Value, each => each.Key));
+            return new Places(endpoints, endpoints.ToDictionary(each => each.Value, each => each.Key), topology);
         }
 
         public bool Has(NodeId node) => Endpoints.ContainsKey(node);

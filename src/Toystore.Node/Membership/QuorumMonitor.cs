@@ -10,6 +10,7 @@ namespace Toystore.Node.Membership;
 /// <remarks>
 /// Membership alone would be slow to tell: it probes one member at a time, and slows down when all of them fail. So while any member is
 /// in doubt, all are pinged once a second. A healthy cluster sends nothing. The result only steers clients; requests do not depend on it.
+/// With regions only the node's own region counts, which takes writes even while it is cut off (regions.md, rule 3).
 /// </remarks>
 internal sealed class QuorumMonitor : IDisposable
 {
@@ -37,12 +38,13 @@ internal sealed class QuorumMonitor : IDisposable
         get
         {
             var topology = _cluster.Now.Topology;
-            var members = topology.Members.Length;
+            var members = 1 + Others().Count();
+            var where = topology.Regions.IsEmpty ? "" : " that serve its region";
             var needed = topology.Quorums.ForOwners(Math.Min(topology.Quorums.Copies, members)).Writes;
             var reachable = Reachable;
             return reachable >= needed
                 ? null
-                : $"This node reaches {reachable} of {members} members, and a write needs {needed}. Use another node, or check the network.";
+                : $"This node reaches {reachable} of {members} members{where}, and a write needs {needed}. Use another node, or check the network.";
         }
     }
 
@@ -52,7 +54,7 @@ internal sealed class QuorumMonitor : IDisposable
     private IEnumerable<NodeId> Others()
     {
         var now = _cluster.Now;
-        return now.Topology.Members.ToArray().Select(static member => member.Id).Where(id => id != now.Self);
+        return now.MembersOf(now.Local).Where(id => id != now.Self);
     }
 
     private bool IsReachable(NodeId member) => _peers.Health(member).IsCountedOn && _missedPings.GetValueOrDefault(member) < MissedPingsMax;

@@ -29,12 +29,17 @@ internal sealed class ClusterView(
     private volatile RangesOfRing? _ranges; // clients ask for the ring far more often than it changes
 
     /// <inheritdoc/>
-    public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
+    public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+        StatusAsync(onlyNear: false, cancellationToken);
+
+    /// <summary>Returns the status of all members, or of those in this node's region as if there were no others.</summary>
+    public async ValueTask<ClusterStatus> StatusAsync(bool onlyNear, CancellationToken cancellationToken)
     {
         var snapshot = cluster();
         var deadline = Deadline.After(Patience, time);
         var asked = snapshot
             .Topology.Members.ToArray()
+            .Where(member => !onlyNear || snapshot.IsNear(member.Id))
             .Select(member =>
                 (
                     Member: member,
@@ -80,7 +85,7 @@ internal sealed class ClusterView(
     /// <inheritdoc/>
     public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default)
     {
-        var snapshot = cluster();
+        var snapshot = cluster().Whole;
         if (_ranges is not { } known || known.Ring != snapshot.Ring)
         {
             _ranges = known = new RangesOfRing(snapshot.Ring, RangesOf(snapshot.Ring));
@@ -91,10 +96,13 @@ internal sealed class ClusterView(
             .Select(member =>
             {
                 var state = member.Id == snapshot.Self ? PeerState.Up : peers.Health(member.Id).State;
+
+                // All clients find their nodes here, so they stay in their region without knowing of regions (regions.md, rule 14).
+                var isNear = snapshot.IsNear(member.Id);
                 return new RingMember(
                     member.Id.ToString(),
-                    member.HttpEndpoint?.ToString(),
-                    member.RedisEndpoint?.ToString(),
+                    isNear ? member.HttpEndpoint?.ToString() : null,
+                    isNear ? member.RedisEndpoint?.ToString() : null,
                     state != PeerState.Refusing
                 )
                 {
@@ -135,7 +143,7 @@ internal sealed class ClusterView(
     /// <inheritdoc/>
     public async ValueTask<KeyPlacement> PlacementAsync(Key key, CancellationToken cancellationToken = default)
     {
-        var snapshot = cluster();
+        var snapshot = cluster().For(key);
         var slot = Slot.Of(key);
         var standIns = new List<string>();
         foreach (var node in snapshot.Ring.PreferenceList(slot).StandIns)
@@ -143,7 +151,7 @@ internal sealed class ClusterView(
             standIns.Add(node.ToString());
         }
 
-        var leader = await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
+        var leader = snapshot.IsLocal(key.Span) ? null : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
         return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns)
         {
             Leader = leader?.Node.ToString(),

@@ -16,10 +16,10 @@ internal sealed class CopyReader(Func<ClusterSnapshot> cluster, Replica replica,
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns the copy of each owner, in order of preference.</summary>
+    /// <summary>Returns the copy of each owner in every region, in order of preference.</summary>
     public async ValueTask<CopiesReport> ReadAsync(Key key, CancellationToken cancellationToken)
     {
-        var (snapshot, slot) = (cluster(), Slot.Of(key));
+        var (snapshot, slot) = (cluster().Whole, Slot.Of(key));
         var deadline = Deadline.After(Patience, time);
         var asked = snapshot
             .Ring.Placement(slot)

@@ -11,19 +11,28 @@ internal sealed class OtherMembers(Func<ClusterSnapshot> cluster, IPeers peers, 
     /// <summary>
     /// Sends a request to every other member before any answer is awaited. Each has as long to answer as a request of the same size.
     /// </summary>
-    public IReadOnlyList<Task<PeerReply>> Ask(PeerRequest request)
+    public MemberReplies Ask(PeerRequest request)
     {
         var snapshot = cluster();
         var deadline = Deadline.After(limits.TimeoutOf(request.SizeBound), time);
-        var asked = new List<Task<PeerReply>>(snapshot.Topology.Members.Length);
+        var near = new List<Task<PeerReply>>(snapshot.Topology.Members.Length);
+        List<Task<PeerReply>>? far = null;
         foreach (var member in snapshot.Topology.Members)
         {
             if (member.Id != snapshot.Self)
             {
+                var asked = snapshot.IsNear(member.Id) ? near : far ??= [];
                 asked.Add(peers.CallAsync(member.Id, snapshot.Epoch, request, deadline, CancellationToken.None).AsTask());
             }
         }
 
-        return asked;
+        return new MemberReplies(near, far is null ? Array.Empty<Task<PeerReply>>() : far);
     }
+}
+
+/// <summary>The pending replies of the other members in this node's region, and of those in other regions.</summary>
+internal readonly record struct MemberReplies(IReadOnlyList<Task<PeerReply>> Near, IReadOnlyList<Task<PeerReply>> Far)
+{
+    /// <summary>The replies from all regions.</summary>
+    public IEnumerable<Task<PeerReply>> All => Near.Concat(Far);
 }

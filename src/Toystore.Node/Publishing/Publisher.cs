@@ -9,20 +9,26 @@ namespace Toystore.Node.Publishing;
 /// </summary>
 /// <param name="here">Those who listen at this node.</param>
 /// <param name="askOthers">Sends a request to all other members, if there are any (<see cref="OtherMembers.Ask"/>).</param>
-internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<Task<PeerReply>>> askOthers)
+internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies> askOthers)
 {
     private static readonly PeerReply.Failed TooSlow = new("the pattern takes too long to match");
 
     /// <summary>
     /// Publishes a message, in memory that does not change. Returns the number of listeners of all members that have answered in time.
+    /// Other regions are waited for and counted only if this one has no listener (regions.md, rule 15).
     /// </summary>
     public async ValueTask<long> PublishAsync(ChannelKind kind, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message)
     {
         var asked = askOthers(new PeerRequest.Publish(kind, channel, message));
         var receivers = here.Deliver(kind, channel, message);
-        foreach (var answer in asked)
+        foreach (var answer in asked.Near)
         {
-            receivers += await answer is PeerReply.Published(var more) ? more : 0;
+            receivers += ReceiversOf(await answer);
+        }
+
+        foreach (var answer in receivers == 0 ? asked.Far : [])
+        {
+            receivers += ReceiversOf(await answer);
         }
 
         return receivers;
@@ -42,7 +48,7 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<
         var request = new PeerRequest.AskChannels(kind, pattern, [.. names.DistinctBy(static name => Listeners.TextOf(name.Span))]);
         var asked = askOthers(request);
         var counts = new Dictionary<string, ChannelCount>();
-        PeerReply[] answers = [Answer(request), .. await Task.WhenAll(asked)];
+        PeerReply[] answers = [Answer(request), .. await Task.WhenAll(asked.All)];
         foreach (var (name, listeners) in answers.OfType<PeerReply.Channels>().SelectMany(static channels => channels.Each))
         {
             var text = Listeners.TextOf(name.Span);
@@ -63,4 +69,6 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, IReadOnlyList<
         var found = asked.Names.Count > 0 ? here.Count(asked.Kind, asked.Names) : here.Find(asked.Kind, asked.Pattern);
         return found is null ? TooSlow : new PeerReply.Channels(found);
     }
+
+    private static long ReceiversOf(PeerReply reply) => reply is PeerReply.Published(var count) ? count : 0;
 }

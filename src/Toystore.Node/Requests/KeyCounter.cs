@@ -11,7 +11,8 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Counts the keys of the cluster without listing them. Owners report the number of keys of each slot and the root of its tree. If R owners
 /// have the same root, they hold the same, and the count is exact. If not, writes are on their way: these slots are asked for again, and if
-/// that does not help, the count is wrong by no more than these writes.
+/// that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so with local keys
+/// the voters and this node's region have to agree in the same way (regions.md, rule 15).
 /// </summary>
 internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
 {
@@ -24,7 +25,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     /// <summary>Counts this node's keys in some slots, as the answer to another node.</summary>
     public RoundsAnswer.Counted Count(RoundsRequest.CountKeys request)
     {
-        var (cluster, now) = (parts.Cluster.Now, UnixTime.From(parts.Time.GetUtcNow()));
+        var (cluster, now) = (parts.Cluster.Now.Whole, UnixTime.From(parts.Time.GetUtcNow()));
         var (counted, holding, counts) = (new SlotSet(), new SlotSet(), new List<SlotCount>());
         foreach (var slot in request.Slots.Slots())
         {
@@ -56,23 +57,28 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
         for (var look = 1; ; look++)
         {
             var cluster = parts.Cluster.Now;
+            var views = cluster.ViewsOf(prefix: default);
+            var began = parts.Time.GetTimestamp();
             var answers = await AskAsync(
                 cluster,
+                cluster.MembersOf(views),
                 new RoundsRequest.CountKeys(open) { ByDatabase = byDatabase },
                 deadline,
                 cancellationToken
             );
-            var isLast = look == LooksMax || deadline.HasPassed(parts.Time);
+
+            // Between regions a look takes so long that the deadline could cut off the next one.
+            var isShortOfTime = cluster.Region is not null && deadline.Remaining(parts.Time) < 2 * parts.Time.GetElapsedTime(began);
+            var isLast = look == LooksMax || deadline.HasPassed(parts.Time) || isShortOfTime;
             var left = new SlotSet();
             foreach (var slot in open.Slots())
             {
-                var needed = cluster.Ring.QuorumsOf(slot).Reads;
-                var (keys, agreeing, answering) = MostAgreed(cluster.Ring.Owners(slot), answers, slot);
-                if (agreeing < needed && !isLast)
+                var (keys, isAgreed, isAnswered) = Judge(views, answers, slot);
+                if (!isAgreed && !isLast)
                 {
                     left.Add(slot);
                 }
-                else if (answering < needed)
+                else if (!isAnswered)
                 {
                     return null;
                 }
@@ -92,6 +98,27 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
         }
     }
 
+    // If the groups differ, the higher count wins, as it does within a group.
+    private static (SlotCount Keys, bool IsAgreed, bool IsAnswered) Judge(
+        ClusterSnapshot[] views,
+        Dictionary<NodeId, Answer> answers,
+        Slot slot
+    )
+    {
+        SlotCount? highest = null;
+        var (isAgreed, isAnswered) = (true, true);
+        foreach (var view in views)
+        {
+            var needed = view.Ring.QuorumsOf(slot).Reads;
+            var (keys, agreeing, answering) = MostAgreed(view.Ring.Owners(slot), answers, slot);
+            isAgreed &= agreeing >= needed && (highest is null || highest.Value.Root == keys.Root);
+            isAnswered &= answering >= needed;
+            highest = highest?.Keys >= keys.Keys ? highest : keys;
+        }
+
+        return (highest.GetValueOrDefault(), isAgreed, isAnswered);
+    }
+
     private static void Add(DatabaseCount[] total, SlotCount slot)
     {
         foreach (var count in slot.Databases ?? (slot.Keys == 0 ? [] : [new DatabaseCount(0, slot.Keys, 0, 0)]))
@@ -102,6 +129,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
 
     private async Task<Dictionary<NodeId, Answer>> AskAsync(
         ClusterSnapshot cluster,
+        List<NodeId> members,
         RoundsRequest.CountKeys request,
         Deadline deadline,
         CancellationToken cancellationToken
@@ -110,12 +138,9 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
         var buffer = new ArrayBufferWriter<byte>();
         RoundsCodec.Write(request, buffer);
         var question = new PeerRequest.Rounds(buffer.WrittenMemory);
-        var asked = cluster
-            .Topology.Members.ToArray()
-            .Where(member => member.Id != cluster.Self)
-            .Select(member =>
-                (member.Id, Reply: parts.Peers.CallAsync(member.Id, cluster.Epoch, question, deadline, cancellationToken).AsTask())
-            )
+        var asked = members
+            .Where(member => member != cluster.Self)
+            .Select(member => (member, Reply: parts.Peers.CallAsync(member, cluster.Epoch, question, deadline, cancellationToken).AsTask()))
             .ToList();
         var answers = new Dictionary<NodeId, Answer> { [cluster.Self] = new(Count(request)) };
         foreach (var (member, reply) in asked)

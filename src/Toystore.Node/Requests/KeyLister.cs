@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -15,6 +16,7 @@ namespace Toystore.Node.Requests;
 /// <remarks>
 /// Deleted keys are not sent. So a key that only few owners name is missing at the others, or deleted there, and a read decides. Sending
 /// and merging deleted keys too would cost too much. After a mass deletion, a page of ten keys would carry a hundred thousand others.
+/// With regions, only the groups that serve the prefix are asked, and each key is judged by its own group (regions.md, rule 15).
 /// </remarks>
 internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordinator coordinator, KeyCounter counter)
 {
@@ -50,14 +52,14 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         for (var round = 0; round < RoundsMax && !path.IsAtEnd && keys.Count < options.Limit; round++)
         {
             var request = path.Ask(options.Limit - keys.Count);
-            var (pages, newer, failure) = await AskAllAsync(cluster, request, options.R, silent, deadline, cancellationToken);
+            var (pages, newer, failure) = await AskAllAsync(cluster, request, options, silent, deadline, cancellationToken);
             if (newer.IsThere && await parts.LearnAsync(newer, deadline) is { } next)
             {
                 cluster = next;
                 continue;
             }
 
-            if (Problem(cluster, pages, options.R, failure) is { } problem)
+            if (Problem(cluster, pages, options, failure) is { } problem)
             {
                 return problem;
             }
@@ -118,20 +120,20 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
     private async Task<(Dictionary<NodeId, PeerReply.Keys> Pages, Newer Newer, string? Failure)> AskAllAsync(
         ClusterSnapshot cluster,
         PeerRequest request,
-        int? r,
+        ListOptions options,
         HashSet<NodeId> silent,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
         var asked = new List<(NodeId Node, Task<PeerReply> Reply)>();
-        foreach (var member in cluster.Topology.Members)
+        foreach (var member in cluster.MembersOf(cluster.ViewsOf(options.Prefix.Span)))
         {
             var reply =
-                member.Id == cluster.Self
+                member == cluster.Self
                     ? local.ScanAsync(cluster, request, deadline, cancellationToken)
-                    : parts.Peers.CallAsync(member.Id, cluster.Epoch, request, deadline, cancellationToken);
-            asked.Add((member.Id, reply.AsTask()));
+                    : parts.Peers.CallAsync(member, cluster.Epoch, request, deadline, cancellationToken);
+            asked.Add((member, reply.AsTask()));
         }
 
         var patience = Deadline.After(KeyCounter.Patience, parts.Time);
@@ -169,7 +171,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
                 asked.Count == 0
                 || newer.IsThere
                 || deadline.HasPassed(parts.Time)
-                || Problem(cluster, pages, r, failure) is not ListOutcome.Unavailable
+                || Problem(cluster, pages, options, failure) is not ListOutcome.Unavailable
             )
             {
                 silent.UnionWith(asked.Select(each => each.Node));
@@ -180,9 +182,21 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         }
     }
 
-    private static ListOutcome? Problem(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, int? r, string? failure)
+    private static ListOutcome? Problem(
+        ClusterSnapshot cluster,
+        Dictionary<NodeId, PeerReply.Keys> pages,
+        ListOptions options,
+        string? failure
+    ) =>
+        cluster
+            .ViewsOf(options.Prefix.Span)
+            .Select(view => ProblemIn(view, pages, options.R, failure))
+            .FirstOrDefault(static problem => problem is not null);
+
+    private static ListOutcome? ProblemIn(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, int? r, string? failure)
     {
-        if (r is null && pages.Count == cluster.Topology.Members.Length && cluster.Topology.Owners.Nodes.Length <= pages.Count)
+        var hasRemovedOwners = cluster.Topology.Owners.Nodes.Length > cluster.Topology.Members.Length;
+        if (r is null && !hasRemovedOwners && cluster.MembersOf(cluster).TrueForAll(pages.ContainsKey))
         {
             return null; // all owners of all slots have answered, as nearly always
         }
@@ -231,10 +245,11 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         {
             var reads = Array.ConvertAll(some, named =>
             {
-                var enough = Enough(cluster, pages, Slot.Of(named.Held.Key), options.R);
+                var view = cluster.For(named.Held.Key);
+                var enough = Enough(view, pages, Slot.Of(named.Held.Key), options.R);
                 return (named.Held.Unknowing || named.Owners < enough) && MayShow(named.Held)
                     ? IsThereAsync(
-                            cluster,
+                            view,
                             pages,
                             named.Held.Key,
                             new ReadOptions { R = named.Held.Unknowing ? options.R : enough, Policy = options.Policy },
@@ -317,13 +332,17 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         var merged = new Dictionary<Key, (HeldKey Held, int Owners)>();
         foreach (var (node, page) in pages)
         {
-            foreach (var held in page.Page)
+            foreach (var listed in page.Page)
             {
+                // A copy outside the key's group shows nothing. It keeps its place, since its owner may have held back the keys after it.
+                var (ring, slot) = (cluster.For(listed.Key).Ring, Slot.Of(listed.Key));
+                var isFollower = !ring.IsOwner(slot, node) && ring.Whole.IsOwner(slot, node);
+                var held = isFollower ? new HeldKey(listed.Key, Container.Empty, Unknowing: false) : listed;
                 ref var named = ref CollectionsMarshal.GetValueRefOrAddDefault(merged, held.Key, out var isKnown);
                 named.Held = isKnown
                     ? new HeldKey(held.Key, named.Held.Container.Merge(held.Container), named.Held.Unknowing || held.Unknowing)
                     : held;
-                named.Owners += cluster.Ring.Owners(Slot.Of(held.Key)).Contains(node) ? 1 : 0;
+                named.Owners += ring.Owners(slot).Contains(node) ? 1 : 0;
             }
         }
 

@@ -46,7 +46,7 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
         CancellationToken cancellationToken
     )
     {
-        if (!KnowsWhatItAnswers(cluster, (request as PeerRequest.ScanKeys)?.First ?? default))
+        if (!KnowsWhatItAnswers(cluster.Whole, (request as PeerRequest.ScanKeys)?.First ?? default))
         {
             return new PeerReply.Failed("it may have lost some of its keys, and other owners have not refilled it yet");
         }

@@ -164,7 +164,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
     // The state is that of plain commands, which any members can run if enough of them answer.
     private async ValueTask<Reply> InfoAsync()
     {
-        var status = await cluster.StatusAsync();
+        var status = await role.RegionStatusAsync() ?? await cluster.StatusAsync();
         var isUp = status.Members.Count(member => member.Node is not null) >= Math.Max(status.R, status.W);
         return new Reply.Verbatim(
             string.Create(

@@ -68,7 +68,7 @@ internal sealed class RespDoor : ConnectionHandler
         Func<Reply?> gone = () => node is { IsGone: true } ? Errors.Of(ErrorCause.Transient, node.Problem!) : null;
         var keyspace = new KeyspaceCommands(store, gone);
         var listeners = node?.Listeners ?? new Listeners();
-        var alone = node is null ? new Publisher(listeners, static _ => []) : null;
+        var alone = node is null ? new Publisher(listeners, static _ => new MemberReplies([], [])) : null;
         var notifications = new Notifications(listeners, () => node?.Feed);
         var messages = new MessageCommands(listeners, notifications, () => alone ?? node!.Publisher, gone);
         var role = new ServerRole(options, node);

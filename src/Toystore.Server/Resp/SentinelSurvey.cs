@@ -115,12 +115,12 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     private async Task SurveyAsync()
     {
         await Task.Yield(); // leaves the lock
-        var status = await cluster.StatusAsync();
+        var status = await StatusAsync();
 
         // A member's first report runs code that is not compiled yet, and may be too late on a busy machine.
         if (_findings is null && status.Members.Count(static member => member.Reachable) < status.W)
         {
-            status = await cluster.StatusAsync();
+            status = await StatusAsync();
         }
 
         var members = status.Members;
@@ -137,6 +137,9 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
             Sentinels: [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
         );
     }
+
+    // Each region has its own Sentinels, majority and masters (regions.md, rule 14).
+    private async ValueTask<ClusterStatus> StatusAsync() => await role.RegionStatusAsync() ?? await cluster.StatusAsync();
 
     private static bool IsAvoided(NodeStatus? member, string? usualMode) =>
         member is null or { IsDraining: true } or { CannotWrite: true }

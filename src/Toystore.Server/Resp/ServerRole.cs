@@ -39,6 +39,9 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node)
     /// <summary>The number of databases that clients may select.</summary>
     public int DatabaseCount => IsCluster ? 1 : Databases.Count;
 
+    /// <inheritdoc cref="ToystoreNode.RegionStatusAsync"/>
+    public async ValueTask<ClusterStatus?> RegionStatusAsync() => node is null ? null : await node.RegionStatusAsync();
+
     /// <summary>Reads the database of a <c>SELECT</c>. Returns the error; null if the database may be selected.</summary>
     public Reply? Select(Words request, out int database)
     {
