@@ -1,3 +1,4 @@
+using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
@@ -15,22 +16,25 @@ internal sealed partial class Feed
     /// Completes when the feed has the notices of all writes that were acknowledged before this call. Takes up to two round trips, and at
     /// most a quarter of the timeout.
     /// </summary>
-    public Task<CatchUp> CatchUpAsync()
+    /// <param name="onlyLocal">True to wait only for the notices of local keys, which need no other region.</param>
+    public Task<CatchUp> CatchUpAsync(bool onlyLocal = false)
     {
         CatchUpWait wait;
         lock (Lock)
         {
-            if (_catchUps is [.., { Polled.Count: 0 } last])
+            if (_catchUps.FindLast(each => each.IsOnlyLocal == onlyLocal) is { Polled.Count: 0 } last)
             {
                 return last.EndAsync();
             }
 
-            var open = _members.Values.Select(static member => member.Stream).OfType<FeedStream>().ToHashSet();
+            var owners = Owners;
+            var needed = _members.Where(member => owners.Serves(member.Key, onlyLocal ? OwnerView.Local : null)).ToList();
+            var open = needed.Select(static member => member.Value.Stream).OfType<FeedStream>().ToHashSet();
             open.RemoveWhere(static stream => stream.Version == 0);
-            _lagging.IntersectWith(open);
+            _lagging.RemoveWhere(stream => _members.GetValueOrDefault(stream.Owner)?.Stream != stream);
             var result =
-                _lagging.Count > 0 ? CatchUp.Lagging
-                : open.Count < _members.Count ? CatchUp.WithoutSomeMembers
+                _lagging.Overlaps(open) ? CatchUp.Lagging
+                : open.Count < needed.Count ? CatchUp.WithoutSomeMembers
                 : CatchUp.Complete;
             open.ExceptWith(_lagging);
             if (open.Count == 0 || IsStopped)
@@ -38,7 +42,7 @@ internal sealed partial class Feed
                 return Task.FromResult(CatchUp.Lagging);
             }
 
-            wait = new CatchUpWait(open) { Result = result };
+            wait = new CatchUpWait(open) { Result = result, IsOnlyLocal = onlyLocal };
             _catchUps.Add(wait);
         }
 
@@ -90,7 +94,11 @@ internal sealed partial class Feed
         _lagging.Remove(stream);
         foreach (var wait in _catchUps)
         {
-            if (isBroken && wait.Result == CatchUp.Complete)
+            if (
+                isBroken
+                && wait.Result == CatchUp.Complete
+                && stream.Owners.Serves(stream.Owner, wait.IsOnlyLocal ? OwnerView.Local : null)
+            )
             {
                 wait.Result = CatchUp.WithoutSomeMembers;
             }
@@ -114,6 +122,8 @@ internal sealed partial class Feed
         public HashSet<FeedStream> Left => streams;
 
         public HashSet<FeedStream> Polled { get; } = []; // the streams on which a poll has begun since the wait began
+
+        public bool IsOnlyLocal { get; init; }
 
         public CatchUp Result { get; set; }
 

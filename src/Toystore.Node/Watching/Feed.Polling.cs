@@ -1,6 +1,8 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
 
@@ -38,6 +40,7 @@ internal sealed partial class Feed
             CompleteAttached();
             if (_members.Count == 0)
             {
+                _owners = new WatchedOwners(_owners.Cluster, silent: [], _owners.PrefixChanges);
                 Keys = NewKeys();
             }
 
@@ -88,7 +91,7 @@ internal sealed partial class Feed
         {
             if (IsWanted(owner))
             {
-                return source.Stream = new FeedStream(owner, _parts.Random.Next());
+                return source.Stream = new FeedStream(owner, _parts.Random.Next(), Owners);
             }
 
             _members.Remove(owner);
@@ -107,12 +110,17 @@ internal sealed partial class Feed
             (source.Stream, stream.Known) = (null, new SlotSet());
             if (wasOpen)
             {
-                _listeners.ForEach(listener => listener.Follow(stream));
+                HaveFollowed(stream);
             }
 
             return wasOpen;
         }
     }
+
+    private void HaveFollowed(FeedStream stream) => ListenersOf(stream).ForEach(listener => listener.Follow(stream));
+
+    private List<FeedListener> ListenersOf(FeedStream stream) =>
+        _listeners.FindAll(listener => stream.Owners.Serves(stream.Owner, listener));
 
     // While the feed is full, changes wait at their owners, who break the stream in the end.
     private async ValueTask<bool> HasRoomAsync()
@@ -142,13 +150,15 @@ internal sealed partial class Feed
         lock (Lock)
         {
             (stream.PollingSince, stream.IsWoken) = (++Keys.Serial, false);
-            return IsWanted(stream.Owner) ? (new(stream.Id, number, stream.Version == _version ? null : Interests()), _version) : null;
+            return IsWanted(stream.Owner)
+                ? (new(stream.Id, number, stream.Version == _version ? null : InterestsFor(stream)), _version)
+                : null;
         }
     }
 
-    private Interests Interests()
+    private Interests InterestsFor(FeedStream stream)
     {
-        var prefixes = _listeners.ConvertAll(static listener => listener.Prefix);
+        var prefixes = ListenersOf(stream).ConvertAll(static listener => listener.Prefix);
         return new Interests(prefixes.Sum(static prefix => prefix.Length + 1) > PrefixBytesMax ? [default] : prefixes, _ofEvents.Count > 0);
     }
 
@@ -159,6 +169,10 @@ internal sealed partial class Feed
         {
             (stream.PollingSince, source.Tried) = (long.MaxValue, version);
             Keys.Serial++;
+            _owners = Owners.AfterPoll(stream.Owner, hasFailed: reply is null);
+
+            // A member that serves other keys now needs other interests, and its stream has missed changes of those keys.
+            reply = _owners.ServesAsIn(stream.Owners, stream.Owner) ? reply : null;
             if (reply is null)
             {
                 Close(source, stream);
@@ -181,10 +195,15 @@ internal sealed partial class Feed
 
     private void Take(FeedStream stream, WatchReply.Polled reply)
     {
+        var owners = _owners;
+
         // An expiry comes before the event of the write that has replaced the expired copy.
         foreach (var notice in reply.Notices.Where(static notice => notice.Kind == NoticeKind.Expired))
         {
-            Keys.TakeExpired(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForExpiry);
+            if (owners.Counts(stream.Owner, notice.Key))
+            {
+                Keys.TakeExpired(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForExpiry);
+            }
         }
 
         foreach (var happened in reply.Events)
@@ -194,37 +213,56 @@ internal sealed partial class Feed
 
         foreach (var notice in reply.Notices)
         {
-            Keys.Take(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForState);
+            if (owners.Counts(stream.Owner, notice.Key))
+            {
+                Keys.Take(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForState);
+            }
+            else if (owners.IsCutOff(notice.Key))
+            {
+                _found.Clear();
+                _byPrefix.Find(notice.Key.Span, _found);
+                foreach (var listener in _found)
+                {
+                    listener.TakeUnconfirmed(notice.Key);
+                }
+            }
         }
 
-        if (reply.Report is not var (known, floors))
-        {
-            return;
-        }
-
-        if (stream.Rising is null && floors.Above(stream.Floors).Count > 0)
+        if (reply.Report is { Floors: var floors } && stream.Rising is null && floors.Above(stream.Floors).Count > 0)
         {
             stream.Rising = (floors, Keys.Serial);
         }
 
-        var (lost, isFirst) = (stream.Known.Copy(), stream.Version == 0);
-        lost.ExceptWith(known);
-        if (isFirst || lost.Count > 0 || known.Count != stream.Known.Count)
+        if (reply.Report is not null || owners != stream.Owners)
         {
-            stream.Known = known;
-            _listeners.ForEach(listener => listener.Follow(stream));
+            TakeKnown(stream, reply.Report?.Known ?? stream.Known, owners);
+        }
+    }
+
+    // A stream must stop covering a slot with the same reply in which its notices stop counting.
+    private void TakeKnown(FeedStream stream, SlotSet known, WatchedOwners owners)
+    {
+        var (global, local) = (stream.KnownIn(OwnerView.Voters), stream.KnownIn(OwnerView.Local));
+        (stream.Known, stream.Owners) = (known, owners);
+        var isFirst = stream.Version == 0;
+        if (isFirst || Differ(global, stream.KnownIn(OwnerView.Voters)) || Differ(local, stream.KnownIn(OwnerView.Local)))
+        {
+            HaveFollowed(stream);
         }
 
         if (isFirst)
         {
             RaiseFloors();
         }
+
+        static bool Differ(SlotSet before, SlotSet now) =>
+            Enumerable.Range(0, Slot.Count / SlotSet.RowLength).Any(row => before[row] != now[row]);
     }
 
     // While a slot moves, only a read says what its readers see.
     private (int ForState, int ForExpiry) NoticesNeeded(FeedStream stream, Key key)
     {
-        var (cluster, slot) = (_parts.Cluster.Now, Slot.Of(key));
+        var (cluster, slot) = (_parts.Cluster.Now.For(key), Slot.Of(key));
         var owners = cluster.Ring.Owners(slot);
         var writes = cluster.Ring.QuorumsOf(slot).Writes;
         return cluster.Ring.StageOf(slot) == MoveStage.Settled && owners.Contains(stream.Owner)
@@ -249,11 +287,13 @@ internal sealed partial class Feed
     {
         if (_attaching.Count > 0 && (_members.Count > 0 || _listeners.Count == 0))
         {
-            var tried = _members.Values.Select(static member => member.Tried).Append(long.MaxValue).Min();
-            _attaching.FindAll(each => each.Version <= tried).ForEach(static each => each.Done.Set());
-            _attaching.RemoveAll(each => each.Version <= tried);
+            _attaching.FindAll(IsAttached).ForEach(static each => each.Done.Set());
+            _attaching.RemoveAll(IsAttached);
         }
     }
+
+    private bool IsAttached((FeedListener Listener, long Version, Signal Done) attaching) =>
+        _members.All(member => attaching.Version <= member.Value.Tried || !_owners.Serves(member.Key, attaching.Listener));
 
     private sealed class Source
     {

@@ -34,7 +34,8 @@ internal sealed partial class Feed : IBackgroundJob
     private readonly PrefixTable<FeedListener> _byPrefix = new();
     private readonly List<FeedListener> _found = [];
     private readonly List<FeedListener> _ofEvents = [];
-    private readonly List<(long Version, Signal Done)> _attaching = [];
+    private readonly List<(FeedListener Listener, long Version, Signal Done)> _attaching = [];
+    private WatchedOwners _owners;
     private long _version;
     private int _reading;
     private Task _loop = Task.CompletedTask;
@@ -44,6 +45,7 @@ internal sealed partial class Feed : IBackgroundJob
         (_parts, _reader, _own) = (parts, reader, own);
         _valueReads = new Turnstile(ValueReadsMax, parts.Wheel);
         _valueRetries = new Turnstile(ValueReadsMax, parts.Wheel);
+        _owners = new WatchedOwners(parts.Cluster.Now, silent: [], prefixChanges: 0);
         Keys = NewKeys();
     }
 
@@ -55,6 +57,18 @@ internal sealed partial class Feed : IBackgroundJob
 
     /// <summary>The keys with recent notices.</summary>
     public FeedKeys Keys { get; private set; }
+
+    /// <summary>The owners whose notices count now.</summary>
+    public WatchedOwners Owners
+    {
+        get
+        {
+            lock (Lock)
+            {
+                return _owners = _owners.Under(_parts.Cluster.Now);
+            }
+        }
+    }
 
     /// <summary>The id of the cluster.</summary>
     public ClusterId ClusterId => _parts.Cluster.Now.ClusterId;
@@ -78,8 +92,8 @@ internal sealed partial class Feed : IBackgroundJob
     }
 
     /// <summary>
-    /// Adds a listener. The task completes when each member has confirmed its prefix or has failed to answer, and has to be awaited before
-    /// the listener relies on the feed.
+    /// Adds a listener. The task completes when each member that serves it has confirmed its prefix or has failed to answer, and has to be
+    /// awaited before the listener relies on the feed.
     /// </summary>
     /// <exception cref="ToystoreException">The node has too many listeners, or stops.</exception>
     public Task AddAsync(FeedListener listener)
@@ -107,7 +121,7 @@ internal sealed partial class Feed : IBackgroundJob
             _ofEvents.AddRange(listener.WantsEvents ? [listener] : []);
             listener.Version = ++_version;
             listener.CompleteAfter = Keys.Serial;
-            _attaching.Add((_version, attached));
+            _attaching.Add((listener, _version, attached));
         }
 
         _wanted.Set();
@@ -134,6 +148,9 @@ internal sealed partial class Feed : IBackgroundJob
 
         Interrupt();
     }
+
+    /// <summary>True if a key has a local prefix.</summary>
+    public bool IsLocal(Key key) => _parts.Cluster.Now.IsLocal(key.Span);
 
     /// <summary>Creates the reader of values for one watch.</summary>
     public WatchedValues ValuesFrom(IToystore store, IWatcherMemory? memory) =>
@@ -162,7 +179,7 @@ internal sealed partial class Feed : IBackgroundJob
     /// <summary>Reads a key from R of its owners, without values. Returns null if too few answer.</summary>
     public async ValueTask<Container?> ReadAsync(Key key)
     {
-        var (cluster, deadline) = (_parts.Cluster.Now, Deadline.After(ReadTimeout, _parts.Time));
+        var (cluster, deadline) = (_parts.Cluster.Now.For(key), Deadline.After(ReadTimeout, _parts.Time));
         var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
         return IsStopped || _parts.IsInDoubt()
             ? null

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Watching;
 
@@ -9,6 +10,9 @@ internal abstract class FeedListener(ReadOnlyMemory<byte> prefix)
 {
     /// <summary>The beginning of the keys.</summary>
     public ReadOnlyMemory<byte> Prefix => prefix;
+
+    /// <summary>The view of the listener's keys, if it wants only global or only local ones.</summary>
+    public virtual OwnerView? View => null;
 
     /// <summary>True if the listener wants the events of all commands. Its prefix must be empty.</summary>
     public virtual bool WantsEvents => false;
@@ -27,6 +31,9 @@ internal abstract class FeedListener(ReadOnlyMemory<byte> prefix)
     /// <summary>Takes a keyspace notification.</summary>
     public virtual void Take(KeyEvent happened) { }
 
+    /// <summary>Notes that a global key may have changed in this region while its voters are out of reach.</summary>
+    public virtual void TakeUnconfirmed(Key key) { }
+
     /// <summary>Notes that a stream has opened or ended, or knows other slots. It may have missed changes of those that it lacks.</summary>
     public virtual void Follow(FeedStream stream) { }
 
@@ -38,7 +45,7 @@ internal abstract class FeedListener(ReadOnlyMemory<byte> prefix)
 }
 
 /// <summary>A feed's side of the stream from one owner. A stream that has broken is replaced by a new one.</summary>
-internal sealed class FeedStream(NodeId owner, ulong id)
+internal sealed class FeedStream(NodeId owner, ulong id, WatchedOwners owners)
 {
     /// <summary>The owner.</summary>
     public NodeId Owner => owner;
@@ -52,6 +59,9 @@ internal sealed class FeedStream(NodeId owner, ulong id)
     /// <summary>The slots of the owner's last report; none once the stream has ended. Replaced, never modified.</summary>
     public SlotSet Known { get; set; } = new();
 
+    /// <summary>The owners by which the last reply was judged, or under which the stream was opened.</summary>
+    public WatchedOwners Owners { get; set; } = owners;
+
     /// <summary>The owner's floors, as far as the notices before them have been reported. Replaced, never modified.</summary>
     public SlotReadings Floors { get; set; } = new();
 
@@ -63,4 +73,7 @@ internal sealed class FeedStream(NodeId owner, ulong id)
 
     /// <summary>True if the owner was asked to answer that poll now.</summary>
     public bool IsWoken { get; set; }
+
+    /// <summary>Returns the slots that the stream can cover for the keys of a view. The result must not be modified.</summary>
+    public SlotSet KnownIn(OwnerView view) => Owners.CountedOf(Known, owner, view);
 }

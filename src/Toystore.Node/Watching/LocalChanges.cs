@@ -46,12 +46,15 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
 
     /// <summary>True if this node answers the reads of a slot, and has not lost it.</summary>
     public bool Knows(Slot slot) =>
-        parts.Cluster.Now.PositionToRead(slot) >= 0 && _isFollowing && !floors.IsLost(slot) && parts.Replica.Known?.Knows(slot) != false;
+        parts.Cluster.Now.Whole.PositionToRead(slot) >= 0
+        && _isFollowing
+        && !floors.IsLost(slot)
+        && parts.Replica.Known?.Knows(slot) != false;
 
     /// <summary>Returns all slots that this node <see cref="Knows"/>.</summary>
     public SlotSet Known()
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = parts.Cluster.Now.Whole;
         if (_readable is not { } readable || !ReferenceEquals(readable.Ring, cluster.Ring))
         {
             var slots = new SlotSet(SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => cluster.PositionToRead(slot) >= 0));

@@ -23,7 +23,7 @@ internal sealed partial class Watch
         if (_covers.TryGetValue(stream, out var covered))
         {
             var count = covered.Count;
-            covered.IntersectWith(stream.Known);
+            covered.IntersectWith(stream.KnownIn(view));
             _scan = _scan?.Stream == stream && covered.Count < count ? null : _scan;
             _ = covered.Count == 0 && _covers.Remove(stream);
         }
@@ -65,6 +65,8 @@ internal sealed partial class Watch
         lock (feed.Lock)
         {
             Uncover();
+            (_bytes, _takenBytes) = (0, 0);
+            CountMemory();
         }
     }
 
@@ -84,7 +86,7 @@ internal sealed partial class Watch
 
         foreach (var stream in feed.StreamsFor(this))
         {
-            if (Common(gaps, stream.Known) is { Count: > 0 } taken)
+            if (Common(gaps, stream.KnownIn(view)) is { Count: > 0 } taken)
             {
                 (_covers.GetValueOrDefault(stream) ?? (_covers[stream] = new SlotSet())).UnionWith(taken);
                 _unscanned.UnionWith(taken);
@@ -123,7 +125,7 @@ internal sealed partial class Watch
             if (_needsRecent)
             {
                 _needsRecent = false;
-                foreach (var change in feed.Keys.Reported.Where(change => WatchRules.Covers(Prefix.Span, change.Key.Span)))
+                foreach (var change in feed.Keys.Reported.Where(change => Covers(change.Key)))
                 {
                     _queue[change.Key] = change;
                 }
@@ -143,7 +145,7 @@ internal sealed partial class Watch
         await Task.Yield(); // out of the lock
         var reply = await feed.CallAsync(scan.Stream.Owner, scan.Next);
         var isRead = reply is WatchReply.Page;
-        foreach (var some in (reply as WatchReply.Page)?.Notices.Chunk(ReadsAtOnce) ?? [])
+        foreach (var some in (reply as WatchReply.Page)?.Notices.Where(found => Covers(found.Key)).Chunk(ReadsAtOnce) ?? [])
         {
             // Owners may refuse some of many reads at once, every time. Those are repeated one by one, so that the page gets done.
             var reads = isRead ? await Task.WhenAll(some.Select(found => ReadAsync(scan, found))) : [];
@@ -163,7 +165,7 @@ internal sealed partial class Watch
 
             if (reply is WatchReply.Purged)
             {
-                StartNow(resets: true);
+                Array.ForEach(_together, static watch => watch.StartNow(resets: true));
             }
             else if (!isRead)
             {

@@ -1,7 +1,7 @@
-using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
@@ -10,15 +10,18 @@ namespace Toystore.Node.Watching;
 /// One watch of a prefix: its queue of events, and its cursor (docs/protocols/watch.md). The queue has the latest state of each key. If it
 /// overflows it is dropped, and the owners scan for what was missed once the watcher reads again. Guarded by the lock of the feed.
 /// </summary>
-internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, IWatcherMemory? memory) : FeedListener(prefix)
+/// <remarks>A watch follows the keys of one group of owners. A prefix with both global and local keys has two, which run together.</remarks>
+internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, OwnerView view, Signal wake, IWatcherMemory? memory)
+    : FeedListener(prefix)
 {
     /// <summary>The memory of the events that may wait for a watcher, in bytes.</summary>
     public const int BytesMax = 32 << 20;
 
     private const int EventBytes = 128;
 
-    private readonly Signal _wake = new();
+    private readonly Signal _wake = wake;
     private Dictionary<Key, WatchEvent.OfKey> _queue = [];
+    private Watch[] _together = []; // the watches of the same watcher, including this one
     private long _bytes;
     private long _takenBytes; // of the events that have left the queue, until the watcher has got the last of them
     private long _countedBytes; // in its memory account
@@ -28,58 +31,13 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, IWat
     private bool _isCaughtUp;
     private bool _hasOverflowed;
 
-    /// <summary>Runs a watch. <paramref name="store"/>: the store from which values are read.</summary>
-    /// <exception cref="ToystoreException">The prefix or the cursor is invalid, or the node stops.</exception>
-    public static async IAsyncEnumerable<WatchEvent> RunAsync(
-        Feed feed,
-        IToystore store,
-        ReadOnlyMemory<byte> prefix,
-        WatchOptions options,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        var since = WatchRules.Check(feed.ClusterId, prefix.Span, options.Cursor);
-        var watch = new Watch(feed, prefix.ToArray(), options.Memory);
-        var values = options.IncludesValues ? feed.ValuesFrom(store, options.Memory) : null;
-        using var cancelled = cancellationToken.Register(watch._wake.Set);
-        try
-        {
-            await feed.AddAsync(watch).WaitAsync(cancellationToken);
-            watch.Begin(since, resets: since is null && (options.IncludesPresentKeys || options.Cursor is not null));
-            for (var told = default(HybridTime?); ; await watch._wake.WaitAsync())
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                var (isReset, changes, cursor) = watch.TakeQueue(takesChanges: values?.IsFull != true);
-                if (isReset)
-                {
-                    told = null;
-                    yield return new WatchEvent.Reset(WatchRules.CursorOf(feed.ClusterId, prefix.Span, null));
-                }
-
-                await foreach (var change in values?.ReadAsync(changes, cancellationToken) ?? changes.ToAsyncEnumerable())
-                {
-                    yield return change;
-                }
-
-                watch.NoteDelivered();
-                if (cursor is not null && cursor != told && values?.IsBehind != true)
-                {
-                    told = cursor;
-                    yield return new WatchEvent.Progress(WatchRules.CursorOf(feed.ClusterId, prefix.Span, cursor));
-                }
-            }
-        }
-        finally
-        {
-            feed.Remove(watch);
-            watch.End();
-        }
-    }
+    /// <inheritdoc/>
+    public override OwnerView? View => view;
 
     /// <inheritdoc/>
     public override void Take(WatchEvent.OfKey change)
     {
-        if (_taken is null || _hasOverflowed || !WatchRules.Covers(Prefix.Span, change.Key.Span))
+        if (_taken is null || _hasOverflowed || !Covers(change.Key))
         {
             return;
         }
@@ -107,6 +65,8 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, IWat
 
         _wake.Set();
     }
+
+    private bool Covers(Key key) => WatchRules.Covers(Prefix.Span, key.Span) && feed.IsLocal(key) == (view == OwnerView.Local);
 
     private void Begin(HybridTime? since, bool resets)
     {
@@ -137,7 +97,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, IWat
         Uncover();
         foreach (var stream in feed.StreamsFor(this))
         {
-            _covers[stream] = stream.Known.Copy();
+            _covers[stream] = stream.KnownIn(view).Copy();
             since.Raise(stream.Floors);
         }
 

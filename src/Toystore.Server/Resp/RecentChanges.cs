@@ -15,6 +15,7 @@ internal sealed class RecentChanges
     private long _now;
     private long _gapAt;
     private long _caughtUpTo;
+    private long _localCaughtUpTo;
 
     /// <summary>The number of changes so far. Any thread may read it.</summary>
     public long Now => Volatile.Read(ref _now);
@@ -33,11 +34,15 @@ internal sealed class RecentChanges
     /// <summary>Notes that any key may have changed.</summary>
     public void NoteGap() => _gapAt = ++_now;
 
-    /// <summary>Notes that the feed has caught up with the writes up to a moment.</summary>
-    public void NoteCaughtUp(long moment) => _caughtUpTo = Math.Max(_caughtUpTo, moment);
+    /// <summary>Notes that the feed has caught up with the writes up to a moment, or only with those of local keys.</summary>
+    public void NoteCaughtUp(long moment, bool onlyLocal)
+    {
+        _localCaughtUpTo = Math.Max(_localCaughtUpTo, moment);
+        _caughtUpTo = onlyLocal ? _caughtUpTo : Math.Max(_caughtUpTo, moment);
+    }
 
     /// <summary>True if the report of a write at this node may still be on its way.</summary>
-    public bool AwaitsReport(Key key) => EntryOf(key).WrittenAt > _caughtUpTo;
+    public bool AwaitsReport(Key key, bool isLocal) => EntryOf(key).WrittenAt > (isLocal ? _localCaughtUpTo : _caughtUpTo);
 
     /// <summary>True if a key has changed since a moment, unless its latest state has the digest <paramref name="except"/>.</summary>
     public bool HasChanged(Key key, long since, ulong? except)

@@ -19,13 +19,14 @@ internal sealed partial class Tracker
             return;
         }
 
+        // A local key is written without a job, so NOLOOP can have no proof for it.
         List<Key> own;
         lock (_lock)
         {
             own = tracking.Options.HasNoLoop
-                ? [.. request.MayWrite.Where(key => ClientsOf(key).Contains(tracking)).Take(NoLoopKeysMax)]
+                ? [.. request.MayWrite.Where(key => !joined.IsLocal(key) && ClientsOf(key).Contains(tracking)).Take(NoLoopKeysMax)]
                 : [];
-            if (own.Count == 0 && !request.MayRead.Any(_changes.AwaitsReport))
+            if (own.Count == 0 && !request.MayRead.Any(key => _changes.AwaitsReport(key, joined.IsLocal(key))))
             {
                 return;
             }
@@ -37,7 +38,7 @@ internal sealed partial class Tracker
             states.AddRange(await Task.WhenAll(some.Select(key => joined.ReadAsync(key).AsTask())));
         }
 
-        if (await CatchUpAsync() == CatchUp.Lagging)
+        if (await CatchUpAsync(own.Count == 0 && AreLocal(request.MayRead)) == CatchUp.Lagging)
         {
             return;
         }
@@ -121,7 +122,7 @@ internal sealed partial class Tracker
             }
         }
 
-        var isComplete = await CatchUpAsync() == CatchUp.Complete;
+        var isComplete = await CatchUpAsync(request?.HasUnknownWrites != true && AreLocal(keys)) == CatchUp.Complete;
         if (Feed is not { } joined)
         {
             return;
@@ -197,13 +198,16 @@ internal sealed partial class Tracker
         }
     }
 
-    private async ValueTask<CatchUp> CatchUpAsync()
+    // A request for local keys must not wait for the notices of another region (regions.md, rule 4).
+    private bool AreLocal(IEnumerable<Key> keys) => Feed is { } joined && keys.All(joined.IsLocal);
+
+    private async ValueTask<CatchUp> CatchUpAsync(bool onlyLocal)
     {
         var began = _changes.Now;
-        var result = Feed is { } joined ? await joined.CatchUpAsync() : CatchUp.Lagging;
+        var result = Feed is { } joined ? await joined.CatchUpAsync(onlyLocal) : CatchUp.Lagging;
         lock (_lock)
         {
-            _changes.NoteCaughtUp(began);
+            _changes.NoteCaughtUp(began, onlyLocal);
         }
 
         return result;

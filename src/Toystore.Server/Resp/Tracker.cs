@@ -58,7 +58,7 @@ internal sealed partial class Tracker(Func<Feed?> feed) : DoorListener(feed)
     /// <summary>Turns tracking on, or changes its options. Writes that have ended before are not told.</summary>
     public async Task BeginAsync(RespSession session, TrackingOptions options, RespSession? target)
     {
-        await CatchUpAsync();
+        await CatchUpAsync(onlyLocal: false);
         await WithFeedAsync(() =>
         {
             lock (_lock)
@@ -102,6 +102,15 @@ internal sealed partial class Tracker(Func<Feed?> feed) : DoorListener(feed)
         lock (_lock)
         {
             Report(change.Key, digest);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override void TakeUnconfirmed(Key key)
+    {
+        lock (_lock)
+        {
+            Report(key, digest: null);
         }
     }
 
