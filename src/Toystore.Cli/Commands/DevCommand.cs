@@ -31,6 +31,15 @@ internal static class DevCommand
             $"How many nodes, 1 to {DevCluster.NodesMax}. [default: {NodesDefault}, or as many as the directory has]"
         );
         var zones = RequestChoices.Positive("--zones", "Spread the nodes over this many zones. [default: 1]");
+        var regions = RequestChoices.Positive(
+            "--regions",
+            $"2 for the regions east and west, or 3 to add north. Each has three nodes, and keys under {DevCluster.LocalPrefix} are local."
+        );
+        var witness = new Option<bool>("--witness") { Description = "Add a witness to two regions, so that they fail over by themselves." };
+        var delay = Durations.Option(
+            "--delay",
+            $"The round trip between regions, or else between zones, or else between nodes, like 80ms. At most {Durations.Write(DevNetwork.RoundTripMax)}."
+        );
         var n = RequestChoices.Positive("--n", $"Copies of each key. [default: {CopiesDefault}]");
         var r = RequestChoices.Positive("--r", "Owners that must answer a read. [default: the majority of N]");
         var w = RequestChoices.Positive("--w", "Owners that must hold a write. [default: the majority of N]");
@@ -60,6 +69,9 @@ internal static class DevCommand
             data,
             nodes,
             zones,
+            regions,
+            witness,
+            delay,
             n,
             r,
             w,
@@ -95,7 +107,19 @@ internal static class DevCommand
                 parsed.GetValue(w),
                 parsed.GetValue(durability),
                 parsed.GetValue(portOffset)
-            );
+            )
+            {
+                Regions = parsed.GetValue(regions),
+                HasWitness = parsed.GetValue(witness),
+            };
+            var roundTrip = parsed.GetValue(delay)?.Time;
+            if (roundTrip > DevNetwork.RoundTripMax)
+            {
+                throw new UsageException(
+                    $"--delay can be at most {Durations.Write(DevNetwork.RoundTripMax)}: write it like 80ms. For more, use dev slow."
+                );
+            }
+
             var timeout = parsed.GetValue(requestTimeout);
             if (timeout is not null && !NodeSetting.RequestTimeout.TrySet(new ToystoreOptions(), timeout))
             {
@@ -103,6 +127,7 @@ internal static class DevCommand
             }
 
             var cluster = Prepare(terminal, layout, wanted, parsed.GetValue(fresh));
+            layout.WriteDelay(roundTrip);
             if (timeout is not null)
             {
                 DevCluster.WriteSetting(layout.ClusterFile, "requestTimeout", timeout);
@@ -159,16 +184,19 @@ internal static class DevCommand
             return old;
         }
 
-        var cluster = DevCluster.New(
-            Seeds.NewGuid(),
-            wanted.Nodes ?? NodesDefault,
-            wanted.Zones ?? 1,
-            wanted.N ?? CopiesDefault,
-            wanted.R,
-            wanted.W,
-            wanted.Durability ?? "fsync",
-            wanted.PortOffset ?? 0
-        );
+        var (id, durability, portOffset) = (Seeds.NewGuid(), wanted.Durability ?? "fsync", wanted.PortOffset ?? 0);
+        var cluster = wanted.Regions is { } regions
+            ? DevCluster.InRegions(id, regions, wanted.HasWitness, durability, portOffset)
+            : DevCluster.New(
+                id,
+                wanted.Nodes ?? NodesDefault,
+                wanted.Zones ?? 1,
+                wanted.N ?? CopiesDefault,
+                wanted.R,
+                wanted.W,
+                durability,
+                portOffset
+            );
         Directory.CreateDirectory(layout.Root);
         DurableFile.Write(layout.ClusterFile, cluster.ToJson() + "\n");
         return cluster;
@@ -188,27 +216,35 @@ internal static class DevCommand
 
     private static Command Start(Option<string> data, Terminal terminal)
     {
-        var id = new Argument<string>("ID") { Description = "Which node, like n3." };
-        var command = new Command("start", "Restart a node of a local cluster, or resume a paused one.") { id };
+        var id = DevFaultCommands.NodeOrRegion();
+        var command = new Command("start", "Restart a node or region of a local cluster, or resume a paused one.") { id };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             var cluster = Open(parsed, data);
-            var member = cluster.Find(parsed.GetRequiredValue(id));
-            if (cluster.Layout.RunningNode(member.Id) is { } running)
+
+            // All at once, because a node may not be ready without the others.
+            var starts = cluster.FindAll(parsed.GetRequiredValue(id)).Select(member => StartAsync(cluster, member, cancellationToken));
+            foreach (var sentence in await Task.WhenAll(starts))
             {
-                var wasPaused = running.IsPaused;
-                NodeProcess.Continue(running);
-                await terminal.Output.WriteLineAsync(
-                    $"{member.Id} {(wasPaused ? "was resumed" : "is already running")} (process {running.Id})."
-                );
-                return ExitCode.Done;
+                await terminal.Output.WriteLineAsync(sentence);
             }
 
-            var process = await cluster.StartAsync(member, cancellationToken);
-            await terminal.Output.WriteLineAsync($"{member.Id} runs (process {process.Id}).");
             return ExitCode.Done;
         });
         return command;
+    }
+
+    private static async Task<string> StartAsync(LocalCluster cluster, DevMember member, CancellationToken cancellationToken)
+    {
+        if (cluster.Layout.RunningNode(member.Id) is { } running)
+        {
+            var wasPaused = running.IsPaused;
+            NodeProcess.Continue(running);
+            return $"{member.Id} {(wasPaused ? "was resumed" : "is already running")} (process {running.Id}).";
+        }
+
+        var process = await cluster.StartAsync(member, cancellationToken);
+        return $"{member.Id} runs (process {process.Id}).";
     }
 
     private static Command Add(Option<string> data, Terminal terminal)
@@ -225,22 +261,26 @@ internal static class DevCommand
 
     private static Command Kill(Option<string> data, Terminal terminal)
     {
-        var id = new Argument<string>("ID") { Description = "Which node, like n3." };
-        var command = new Command("kill", "Kill a node of a local cluster at once (SIGKILL), as if its machine had died.") { id };
+        var id = DevFaultCommands.NodeOrRegion();
+        var command = new Command("kill", "Kill a node or region of a local cluster at once (SIGKILL), as if its machine had died.") { id };
         command.Does(terminal, async (parsed, _) =>
         {
             var cluster = Open(parsed, data);
-            var (layout, member) = (cluster.Layout, cluster.Find(parsed.GetRequiredValue(id)));
-            if (layout.RunningNode(member.Id) is not { } running)
+            var (layout, name) = (cluster.Layout, parsed.GetRequiredValue(id));
+            foreach (var member in cluster.FindAll(name))
             {
-                await terminal.Output.WriteLineAsync($"{member.Id} is not running.");
-                return ExitCode.Done;
+                if (layout.RunningNode(member.Id) is not { } running)
+                {
+                    await terminal.Output.WriteLineAsync($"{member.Id} is not running.");
+                    continue;
+                }
+
+                NodeProcess.Kill(running);
+                await terminal.Output.WriteLineAsync(
+                    $"{member.Id} (process {running.Id}) is killed. Start it again with: {terminal.Command} dev start {name} --data {layout.Root}"
+                );
             }
 
-            NodeProcess.Kill(running);
-            await terminal.Output.WriteLineAsync(
-                $"{member.Id} (process {running.Id}) is killed. Start it again with: {terminal.Command} dev start {member.Id} --data {layout.Root}"
-            );
             return ExitCode.Done;
         });
         return command;

@@ -9,11 +9,15 @@ internal static class DevFaultCommands
     public static IEnumerable<Command> Create(Option<string> data, Terminal terminal) =>
         [Cut(data, terminal), Slow(data, terminal), Pause(data, terminal), Heal(data, terminal), Wipe(data, terminal)];
 
+    /// <summary>Creates the argument for <see cref="LocalCluster.FindAll"/>.</summary>
+    public static Argument<string> NodeOrRegion() => new("ID") { Description = "Which node or region, like n3 or west." };
+
     private static Command Cut(Option<string> data, Terminal terminal)
     {
         var ids = new Argument<string[]>("ID")
         {
-            Description = "The nodes on one side, like n1,n2. All other nodes are on the other side.",
+            Description =
+                "The nodes on one side, like n1,n2. All other nodes are on the other side. Or one region to cut off, or two regions to cut the link between them.",
             Arity = ArgumentArity.OneOrMore,
         };
         var command = new Command("cut", "Partition a local cluster: no traffic passes between these nodes and the others until dev heal.")
@@ -23,15 +27,23 @@ internal static class DevFaultCommands
         command.Does(terminal, async (parsed, _) =>
         {
             var cluster = Open(parsed, data);
-            cluster.Cut(
-                parsed
-                    .GetRequiredValue(ids)
-                    .SelectMany(static word => word.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
-            );
-            var sides = cluster.Sides.Select(side => string.Join(", ", side.Select(member => member.Id)));
-            await terminal.Output.WriteLineAsync(
-                $"The network is cut: {string.Join(" | ", sides)}. Clients reach every node. {Undo(cluster, terminal)}"
-            );
+            var names = parsed
+                .GetRequiredValue(ids)
+                .SelectMany(static word => word.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+                .Distinct()
+                .ToList();
+            string cuts;
+            if (names.Intersect(cluster.Regions).Any())
+            {
+                cuts = string.Join(" and ", cluster.CutLinks(names).Select(static link => $"{link.One} | {link.Other}"));
+            }
+            else
+            {
+                cluster.Cut(names);
+                cuts = string.Join(" | ", cluster.Sides.Select(side => string.Join(", ", side.Select(member => member.Id))));
+            }
+
+            await terminal.Output.WriteLineAsync($"The network is cut: {cuts}. Clients reach every node. {Undo(cluster, terminal)}");
             return ExitCode.Done;
         });
         return command;
@@ -64,21 +76,25 @@ internal static class DevFaultCommands
 
     private static Command Pause(Option<string> data, Terminal terminal)
     {
-        var id = Node();
+        var id = NodeOrRegion();
         var command = new Command(
             "pause",
-            "Pause a node of a local cluster (SIGSTOP), as if its machine hung, until dev start or dev heal."
+            "Pause a node or region of a local cluster (SIGSTOP), as if its machine hung, until dev start or dev heal."
         )
         {
             id,
         };
         command.Does(terminal, async (parsed, _) =>
         {
-            var (cluster, node) = (Open(parsed, data), parsed.GetRequiredValue(id));
-            var process = cluster.Pause(node);
-            await terminal.Output.WriteLineAsync(
-                $"{node} (process {process.Id}) is paused. Resume it with: {terminal.Command} dev start {node} --data {cluster.Layout.Root}"
-            );
+            var (cluster, name) = (Open(parsed, data), parsed.GetRequiredValue(id));
+            foreach (var member in cluster.FindAll(name))
+            {
+                var process = cluster.Pause(member.Id);
+                await terminal.Output.WriteLineAsync(
+                    $"{member.Id} (process {process.Id}) is paused. Resume it with: {terminal.Command} dev start {name} --data {cluster.Layout.Root}"
+                );
+            }
+
             return ExitCode.Done;
         });
         return command;
@@ -86,7 +102,7 @@ internal static class DevFaultCommands
 
     private static Command Heal(Option<string> data, Terminal terminal)
     {
-        var command = new Command("heal", "Undo every partition, delay and pause in a local cluster.");
+        var command = new Command("heal", "Undo every dev cut, dev slow and dev pause in a local cluster.");
         command.Does(terminal, async (parsed, _) =>
         {
             Open(parsed, data).Heal();

@@ -20,6 +20,13 @@ internal sealed record DevCluster(
     /// <summary>The largest number of nodes in a local cluster.</summary>
     public const int NodesMax = 99;
 
+    /// <summary>The prefix of local keys in a new cluster with regions: that of the README's cart.</summary>
+    public const string LocalPrefix = "carts/";
+
+    /// <summary>The name of the witness's region.</summary>
+    public const string WitnessRegion = "witness";
+
+    private const int NodesPerRegion = 3;
     private const int HttpPorts = 8100;
     private const int RedisPorts = 7100;
     private const int SentinelPorts = 6100;
@@ -65,6 +72,45 @@ internal sealed record DevCluster(
             InitialOrder = "all",
         };
 
+    /// <summary>
+    /// Returns a new cluster with three nodes in each region, and one in a witness. Of two regions only the first votes; of three, all do.
+    /// </summary>
+    public static DevCluster InRegions(Guid id, int regions, bool hasWitness, string durability, int portOffset = 0)
+    {
+        var names = NamesOfRegions(regions, hasWitness);
+        var cluster = New(id, (regions * NodesPerRegion) + (hasWitness ? 1 : 0), zones: 1, n: 3, r: null, w: null, durability, portOffset);
+        return cluster with
+        {
+            Members = [.. cluster.Members.Select((member, index) => member with { Region = names[index / NodesPerRegion] })],
+            VotingRegions = names.Length == 2 ? names[..1] : names,
+            Witnesses = hasWitness ? [WitnessRegion] : null,
+            LocalPrefixes = [LocalPrefix],
+        };
+    }
+
+    /// <summary>Returns the names that <see cref="InRegions"/> gives to two or three regions.</summary>
+    public static string[] NamesOfRegions(int regions, bool hasWitness) =>
+        hasWitness ? ["east", "west", WitnessRegion]
+        : regions == 2 ? ["east", "west"]
+        : ["east", "west", "north"];
+
+    /// <summary>The regions that vote at first; null without regions.</summary>
+    public IReadOnlyList<string>? VotingRegions { get; init; }
+
+    /// <summary>The regions that are witnesses; null if there is none.</summary>
+    public IReadOnlyList<string>? Witnesses { get; init; }
+
+    /// <summary>The prefixes that are local at first; null without regions.</summary>
+    public IReadOnlyList<string>? LocalPrefixes { get; init; }
+
+    /// <summary>The names of the regions, in the order of their nodes; empty if there are none.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> RegionNames => [.. Members.Select(static member => member.Region).OfType<string>().Distinct()];
+
+    /// <summary>True if the nodes are in more than one zone.</summary>
+    [JsonIgnore]
+    public bool HasZones => Members.Any(member => member.Zone != Members[0].Zone);
+
     /// <summary>The setting <c>--stale-reads</c>; null if the file does not have it.</summary>
     public string? StaleReads { get; init; }
 
@@ -78,6 +124,18 @@ internal sealed record DevCluster(
     [JsonIgnore]
     public int? PortOffset =>
         NodeAddress.TryParse(Members[0].Http, out var first) && first.Port > HttpPorts ? first.Port - HttpPorts - 1 : null;
+
+    /// <summary>
+    /// Returns the site of a peer address: its region, or else its zone if there are several, or else the address itself. <c>--delay</c>
+    /// applies between sites.
+    /// </summary>
+    public string SiteOf(string peer) =>
+        Members.FirstOrDefault(member => member.Peer == peer) switch
+        {
+            { Region: { } region } => region,
+            { Zone: var zone } when HasZones => zone,
+            _ => peer,
+        };
 
     /// <summary>Returns the Sentinel port of a node; null if it has none.</summary>
     public int? SentinelPortOf(DevMember member) =>
@@ -93,7 +151,7 @@ internal sealed record DevCluster(
             .OfType<int>();
 
     /// <summary>
-    /// Returns the node to add next, with the next ports, in the zone whose turn it is. It joins through the nodes that exist.
+    /// Returns the node to add next, with the next ports, in the zone and region whose turn it is. It joins through the others.
     /// </summary>
     public DevMember Next()
     {
@@ -117,6 +175,7 @@ internal sealed record DevCluster(
             Local(offset + RedisPorts + place)
         )
         {
+            Region = RegionNames.Except([WitnessRegion]).MinBy(region => Members.Count(member => member.Region == region)),
             Joins = string.Join(',', Members.Select(member => member.Http)),
         };
     }
@@ -183,6 +242,9 @@ internal sealed record DevPolicy(string Prefix, string Policy);
 /// <summary>A node of a local cluster.</summary>
 internal sealed record DevMember(string Id, string Zone, int Weight, string Peer, string Http, string Redis)
 {
+    /// <summary>The node's region; null if the cluster has none.</summary>
+    public string? Region { get; init; }
+
     /// <summary>
     /// The HTTP addresses of the members that an added node joins through, separated by commas; null for a founding member.
     /// </summary>

@@ -14,6 +14,9 @@ internal sealed record DevFaults
     /// <summary>The cuts, each as the members on one side. All others are on the other side, also those that join later.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Cuts { get; init; } = [];
 
+    /// <summary>The links between regions that are cut, each as the names of its two regions.</summary>
+    public IReadOnlyList<IReadOnlyList<string>> CutLinks { get; init; } = [];
+
     /// <summary>The delay of everything that a member sends, in milliseconds.</summary>
     public IReadOnlyDictionary<string, double> LateBy { get; init; } = new Dictionary<string, double>();
 
@@ -23,7 +26,9 @@ internal sealed record DevFaults
         try
         {
             return !File.Exists(file) ? None
-                : JsonSerializer.Deserialize<DevFaults>(File.ReadAllText(file)) is { Cuts: not null, LateBy: not null } faults ? faults
+                : JsonSerializer.Deserialize<DevFaults>(File.ReadAllText(file))
+                    is { Cuts: not null, CutLinks: not null, LateBy: not null } faults
+                    ? faults
                 : None;
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -42,7 +47,17 @@ internal sealed record DevFaults
     /// <summary>True if a cut separates the two members, so that nothing passes between them.</summary>
     public bool Separate(string one, string other) => Cuts.Any(side => side.Contains(one) != side.Contains(other));
 
-    /// <summary>Returns the members in groups that still reach each other, in their order; one group if nothing is cut.</summary>
+    /// <summary>True if the link between two regions is cut.</summary>
+    public bool IsLinkCut(string one, string other) => one != other && CutLinks.Any(link => link.Contains(one) && link.Contains(other));
+
+    /// <summary>Returns these faults with the link between two regions cut or restored.</summary>
+    public DevFaults WithLink(string one, string other, bool isCut)
+    {
+        var rest = CutLinks.Where(link => !link.Contains(one) || !link.Contains(other));
+        return this with { CutLinks = isCut ? [.. rest, [one, other]] : [.. rest] };
+    }
+
+    /// <summary>Returns the members in the groups that <see cref="Cuts"/> leave, in their order; one group if there is none.</summary>
     public IReadOnlyList<IReadOnlyList<DevMember>> Sides(IEnumerable<DevMember> members) =>
         [
             .. members

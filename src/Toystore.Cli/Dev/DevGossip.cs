@@ -23,19 +23,20 @@ internal sealed class DevGossip(IGossipTransport inner, DevNetwork network) : IG
     /// <inheritdoc/>
     public void Send(Endpoint to, ReadOnlySpan<byte> packet)
     {
-        var faults = network.Faults;
-        if (faults.Separate(network.Self, to.ToString()))
+        var there = to.ToString();
+        if (network.IsCut(network.Self, there))
         {
             return;
         }
 
-        if (!faults.LateBy.TryGetValue(network.Self, out var milliseconds))
+        var delay = network.DelayOf(network.Self, there);
+        if (delay == TimeSpan.Zero)
         {
             inner.Send(to, packet);
         }
         else if (Volatile.Read(ref _underWay) < UnderWayMax)
         {
-            _ = SendLateAsync(to, packet.ToArray(), TimeSpan.FromMilliseconds(milliseconds));
+            _ = SendLateAsync(to, packet.ToArray(), delay);
         }
     }
 

@@ -20,11 +20,27 @@ internal sealed class DevLayout(string directory)
     /// <summary>The file of injected network faults; missing if there are none.</summary>
     public string FaultsFile => Path.Combine(Root, "faults.json");
 
+    private string DelayFile => Path.Combine(Root, "delay");
+
     public string NodeDirectory(string id) => Path.Combine(Root, id);
 
     public string PidFile(string id) => Path.Combine(Root, id, "pid");
 
     public string LogFile(string id) => Path.Combine(Root, id, "log");
+
+    /// <summary>Returns the <c>--delay</c> with which the cluster was last started; zero if it had none.</summary>
+    public TimeSpan ReadDelay() =>
+        File.Exists(DelayFile) && Durations.TryParse(File.ReadAllText(DelayFile), out var delay) ? delay : TimeSpan.Zero;
+
+    /// <summary>Sets the <c>--delay</c> for the nodes that start from now on.</summary>
+    public void WriteDelay(TimeSpan? roundTrip)
+    {
+        File.Delete(DelayFile);
+        if (roundTrip is { } time)
+        {
+            File.WriteAllText(DelayFile, FormattableString.Invariant($"{time.TotalMilliseconds}ms"));
+        }
+    }
 
     /// <summary>Returns the process id in a pid file; null if the file is missing or malformed.</summary>
     public static int? ReadPid(string file)
@@ -72,6 +88,7 @@ internal sealed class DevLayout(string directory)
         File.Delete(DevCluster.AddedFile(ClusterFile));
         File.Delete(SupervisorPidFile);
         File.Delete(FaultsFile);
+        File.Delete(DelayFile);
     }
 
     private static ProcessMark? Running(string pidFile, Func<string, bool> isOurs)

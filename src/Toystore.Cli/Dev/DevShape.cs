@@ -3,6 +3,12 @@ namespace Toystore.Cli.Dev;
 /// <summary>The options for a local cluster that the command line gave; null where it gave none.</summary>
 internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, string? Durability, int? PortOffset = null)
 {
+    /// <summary>The number of regions, not counting a witness.</summary>
+    public int? Regions { get; init; }
+
+    /// <summary>True if the cluster should have a witness.</summary>
+    public bool HasWitness { get; init; }
+
     /// <summary>Throws if no cluster can have this shape.</summary>
     /// <exception cref="UsageException">An option is out of range; the message names the range.</exception>
     public void Check()
@@ -15,6 +21,21 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
         if (PortOffset is < 0 or > DevCluster.PortOffsetMax)
         {
             throw new UsageException($"--port-offset must be 0 to {DevCluster.PortOffsetMax}; it was {PortOffset}.");
+        }
+
+        if (Regions is not (null or 2 or 3))
+        {
+            throw new UsageException($"--regions must be 2 or 3; it was {Regions}.");
+        }
+
+        if (HasWitness && Regions != 2)
+        {
+            throw new UsageException("A witness breaks the tie between two regions: use --witness with --regions 2.");
+        }
+
+        if (Regions is not null && (Nodes ?? Zones ?? N ?? R ?? W) is not null)
+        {
+            throw new UsageException("Each region has three nodes and three copies: omit --nodes, --zones, --n, --r and --w.");
         }
 
         if (R > (N ?? 3) || W > (N ?? 3))
@@ -31,6 +52,14 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
         {
             throw new UsageException(
                 $"{directory} holds a cluster whose first node listens at {old.Members[0].Http}, but you asked for other ports. Omit --port-offset to start it, or add --fresh to delete it."
+            );
+        }
+
+        if (Regions is { } regions && !old.RegionNames.SequenceEqual(DevCluster.NamesOfRegions(regions, HasWitness)))
+        {
+            var held = old.RegionNames.Count == 0 ? "without regions" : $"with the regions {string.Join(", ", old.RegionNames)}";
+            throw new UsageException(
+                $"{directory} holds a cluster {held}. Omit the options to start it, choose another directory with --data, or add --fresh to delete it."
             );
         }
 

@@ -82,13 +82,16 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
 
     private void Show()
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("node", "zone", "http", "redis", "pid", "log");
+        var regions = cluster.RegionNames;
+        var table = new Table()
+            .Border(TableBorder.Rounded)
+            .AddColumns("node", regions.Count > 0 ? "region" : "zone", "http", "redis", "pid", "log");
         var members = cluster.Members.Where(member => !_gone.Contains(member.Id)).ToList();
         foreach (var member in members)
         {
             table.AddRow(
                 member.Id,
-                member.Zone,
+                member.Region ?? member.Zone,
                 "http://" + member.Http,
                 member.Redis,
                 _seen[member.Id]!.Id.ToString(CultureInfo.InvariantCulture),
@@ -97,7 +100,14 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         }
 
         terminal.Tables.Write(table);
-        var (first, last) = (members[0], members[^1]);
+        if (layout.ReadDelay() is { Ticks: > 0 } delay)
+        {
+            terminal.Output.WriteLine(
+                $"A round trip between {(regions.Count > 0 ? "regions" : cluster.HasZones ? "zones" : "nodes")} takes {delay.TotalMilliseconds:0} ms."
+            );
+        }
+
+        var (first, last) = (members[0], members.Last(static member => member.Region != DevCluster.WitnessRegion));
         var (curl, redis) = ("curl", "redis-cli");
         if (Tokens is var (variable, count))
         {
@@ -116,6 +126,13 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         terminal.Output.WriteLine(
             $"Then: {terminal.Command} dev kill {last.Id}{DataFlag}   {terminal.Command} dev start {last.Id}{DataFlag}   (in another terminal)"
         );
+        if (regions is [var one, var other, ..])
+        {
+            terminal.Output.WriteLine(
+                $"      {terminal.Command} region status --node {first.Http}   {terminal.Command} dev cut {one} {other}{DataFlag}"
+            );
+        }
+
         terminal.Output.WriteLine($"      or partition the network, and see what happens: http://{first.Http}/console/play");
         terminal.Output.WriteLine("Ctrl-C stops the cluster; its data is kept for the next start.");
         terminal.Output.Flush();

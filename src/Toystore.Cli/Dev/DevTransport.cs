@@ -5,10 +5,7 @@ using Toystore.Node.Sockets;
 
 namespace Toystore.Cli.Dev;
 
-/// <summary>
-/// Connects to peers over the network of a local cluster. Bytes pass one batch after another, so a slow member that sends much is delayed a
-/// little more than it was told to be.
-/// </summary>
+/// <summary>Connects to peers over the network of a local cluster, with a <see cref="DelayLine"/> in each direction.</summary>
 internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : IPeerTransport
 {
     /// <inheritdoc/>
@@ -18,7 +15,8 @@ internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : I
     public async ValueTask<PeerWire> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {
         var there = endpoint.ToString()!;
-        await network.PassAsync(network.Self, there, cancellationToken);
+        await network.UntilConnectedAsync(network.Self, there, cancellationToken);
+        await Task.Delay(network.DelayOf(network.Self, there), network.Time, cancellationToken);
         return new Wire(await inner.ConnectAsync(endpoint, cancellationToken), there, network);
     }
 
@@ -28,18 +26,22 @@ internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : I
 
     private sealed class Wire : PeerWire
     {
+        // Without a delay, the reader runs on the thread that has received the bytes, as it does in any other cluster.
+        private static readonly PipeOptions Inline = new(null, PipeScheduler.Inline, PipeScheduler.Inline, minimumSegmentSize: 16 << 10);
+
         private readonly PeerWire _inner;
-        private readonly string _there;
-        private readonly DevNetwork _network;
+        private readonly DelayLine _outgoing;
+        private readonly Pipe _arrived = new(Inline);
         private readonly CancellationTokenSource _ended = new(); // cancels the waits on this connection; needs no disposal
 
         public Wire(PeerWire inner, string there, DevNetwork network)
         {
-            (_inner, _there, _network) = (inner, there, network);
-            Input = new Reader(inner.Input, cancellationToken => network.PassAsync(there, network.Self, Until(cancellationToken)));
+            _inner = inner;
+            _outgoing = new DelayLine(network, network.Self, there, inner.WriteAsync, _ended.Token);
+            _ = ReceiveAsync(there, network);
         }
 
-        public override PipeReader Input { get; }
+        public override PipeReader Input => _arrived.Reader;
 
         public override string Remote => _inner.Remote;
 
@@ -47,11 +49,9 @@ internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : I
 
         public override SocketLoop? Loop => _inner.Loop;
 
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellationToken)
-        {
-            await _network.PassAsync(_network.Self, _there, Until(cancellationToken));
-            await _inner.WriteAsync(frames, cancellationToken);
-        }
+        // A caller that can cancel its wait, as during the handshake, closes the connection itself then.
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellationToken) =>
+            _outgoing.SendAsync(frames, cancellationToken.CanBeCanceled ? cancellationToken : _ended.Token);
 
         public override void Abort()
         {
@@ -65,37 +65,48 @@ internal sealed class DevTransport(IPeerTransport inner, DevNetwork network) : I
             _inner.Dispose();
         }
 
-        // A caller that can cancel its wait, as during the handshake, closes the connection itself then.
-        private CancellationToken Until(CancellationToken cancellationToken) =>
-            cancellationToken.CanBeCanceled ? cancellationToken : _ended.Token;
-    }
-
-    private sealed class Reader(PipeReader inner, Func<CancellationToken, ValueTask> arrival) : PipeReader
-    {
-        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+        private async Task ReceiveAsync(string there, DevNetwork network)
         {
+            var incoming = new DelayLine(network, there, network.Self, DeliverAsync, _ended.Token);
+            Exception? problem = null;
             try
             {
-                return await inner.ReadAsync(cancellationToken);
+                try
+                {
+                    await CopyAsync(_inner.Input, incoming);
+                }
+                finally
+                {
+                    // The end of the connection follows its last bytes, and a cut hides it as well.
+                    await incoming.Arrival;
+                    await network.UntilConnectedAsync(there, network.Self, _ended.Token);
+                }
             }
-            finally
+            catch (Exception e)
             {
-                await arrival(cancellationToken); // even if the other side has closed the connection: a cut hides that as well
+                problem = e;
             }
+
+            await _inner.Input.CompleteAsync();
+            await _arrived.Writer.CompleteAsync(problem);
         }
 
-        public override bool TryRead(out ReadResult result)
+        private async Task CopyAsync(PipeReader input, DelayLine line)
         {
-            result = default;
-            return false; // bytes are returned by ReadAsync alone, once their delay is over
+            ReadResult read;
+            do
+            {
+                read = await input.ReadAsync(CancellationToken.None); // closing the connection ends it
+                foreach (var segment in read.Buffer)
+                {
+                    await line.SendAsync(segment, _ended.Token);
+                }
+
+                input.AdvanceTo(read.Buffer.End);
+            } while (!read.IsCompleted);
         }
 
-        public override void AdvanceTo(SequencePosition consumed) => inner.AdvanceTo(consumed);
-
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => inner.AdvanceTo(consumed, examined);
-
-        public override void CancelPendingRead() => inner.CancelPendingRead();
-
-        public override void Complete(Exception? exception = null) => inner.Complete(exception);
+        private async ValueTask DeliverAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
+            await _arrived.Writer.WriteAsync(bytes, cancellationToken);
     }
 }

@@ -33,6 +33,9 @@ internal sealed class LocalCluster
     /// <summary>The members in groups that still reach each other.</summary>
     public IReadOnlyList<IReadOnlyList<DevMember>> Sides => DevFaults.Read(Layout.FaultsFile).Sides(Members);
 
+    /// <summary>The names of the regions, in the order of their nodes; empty if there are none.</summary>
+    public IReadOnlyList<string> Regions => Cluster.RegionNames;
+
     private DevCluster Cluster => DevCluster.Read(Layout.ClusterFile);
 
     /// <summary>Returns the node with this id.</summary>
@@ -40,8 +43,38 @@ internal sealed class LocalCluster
     public DevMember Find(string id) =>
         Members.FirstOrDefault(member => member.Id == id)
         ?? throw new UsageException(
-            $"{id} is not a node of {Layout.Root}, which has {string.Join(", ", Members.Select(member => member.Id))}."
+            $"{id} is not a node of {Layout.Root}, which has {string.Join(", ", Members.Select(member => member.Id))}{(Regions.Count == 0 ? "" : " in " + string.Join(", ", Regions))}."
         );
+
+    /// <summary>Returns the nodes of the region with this name, or else the node with this id.</summary>
+    /// <exception cref="UsageException">The cluster has no such region or node.</exception>
+    public IReadOnlyList<DevMember> FindAll(string name) =>
+        Regions.Contains(name) ? [.. Members.Where(member => member.Region == name)] : [Find(name)];
+
+    /// <summary>Cuts the links between these regions, or all links of a single one. Returns those links.</summary>
+    /// <exception cref="UsageException">A name is not that of a region.</exception>
+    /// <exception cref="IOException">The cluster is not running.</exception>
+    public IReadOnlyList<(string One, string Other)> CutLinks(IReadOnlyList<string> regions)
+    {
+        if (regions.Except(Regions).FirstOrDefault() is { } unknown)
+        {
+            throw new UsageException($"{unknown} is not a region: name either nodes, or some of {string.Join(", ", Regions)}.");
+        }
+
+        List<(string One, string Other)> links = regions is [var alone]
+            ? [.. Regions.Except(regions).Select(other => (alone, other))]
+            : [.. regions.SelectMany((one, index) => regions.Skip(index + 1).Select(other => (one, other)))];
+        links.ForEach(link => SetLink(link.One, link.Other, isCut: true));
+        return links;
+    }
+
+    /// <summary>Cuts or restores the link between two regions.</summary>
+    /// <exception cref="IOException">The cluster is not running.</exception>
+    public void SetLink(string one, string other, bool isCut)
+    {
+        RequireRunning();
+        DevFaults.Read(Layout.FaultsFile).WithLink(one, other, isCut).Write(Layout.FaultsFile);
+    }
 
     /// <summary>Cuts the network between these nodes and all others.</summary>
     /// <exception cref="UsageException">A node is unknown, or one side of the cut would be empty.</exception>
@@ -86,7 +119,7 @@ internal sealed class LocalCluster
         return process;
     }
 
-    /// <summary>Removes all cuts and delays, and resumes paused nodes. Killed nodes stay dead.</summary>
+    /// <summary>Removes all injected faults, and resumes paused nodes. Killed nodes stay dead, and <c>--delay</c> stays.</summary>
     /// <exception cref="IOException">The cluster is not running.</exception>
     public void Heal()
     {

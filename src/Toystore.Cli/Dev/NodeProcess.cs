@@ -59,6 +59,12 @@ internal static class NodeProcess
             {
                 Append(start, word);
             }
+
+            if (member.Region is { } region)
+            {
+                Append(start, "--region");
+                Append(start, region);
+            }
         }
 
         if (cluster.SentinelPortOf(member) is { } sentinel)

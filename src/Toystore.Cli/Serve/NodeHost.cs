@@ -101,7 +101,7 @@ internal static class NodeHost
         options.Membership = settings.Membership;
         if (settings.Dev is { } dev)
         {
-            var network = new DevNetwork(dev.FaultsFile, settings.Self.Peer.ToString(), TimeProvider.System);
+            var network = new DevNetwork(dev, settings.Self.Peer.ToString(), TimeProvider.System);
             options.AroundPeers = transport => new DevTransport(transport, network);
             options.AroundGossip = gossip => new DevGossip(gossip, network);
         }

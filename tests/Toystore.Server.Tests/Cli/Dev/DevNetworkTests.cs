@@ -26,7 +26,7 @@ public sealed class DevNetworkTests : IDisposable
     private readonly ManualTime _time = new();
     private readonly DevNetwork _network;
 
-    public DevNetworkTests() => _network = new DevNetwork(FaultsFile, Here, _time);
+    public DevNetworkTests() => _network = new DevNetwork(new DevLayout(_directory), Here, _time);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -114,6 +114,102 @@ public sealed class DevNetworkTests : IDisposable
         Assert.False(connecting.IsCompleted);
         patience.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
+    }
+
+    [Theory]
+    [InlineData(0, 1, "40 40 40 40 40")]
+    [InlineData(0, 2, "40 0 40 0 40")]
+    [InlineData(2, 1, "0 0 40 40 40")]
+    public void Half_the_delay_applies_each_way_between_regions_or_else_zones_or_else_nodes(int regions, int zones, string milliseconds)
+    {
+        var cluster =
+            regions > 0
+                ? DevCluster.InRegions(Guid.Empty, regions, hasWitness: false, "os")
+                : DevCluster.New(Guid.Empty, 6, zones, 3, null, null, "os");
+        var network = Distant(cluster);
+        Assert.Equal(
+            milliseconds,
+            string.Join(' ', cluster.Members.Skip(1).Select(other => network.DelayOf(Here, other.Peer).Milliseconds))
+        );
+    }
+
+    [Fact]
+    public void A_cut_link_separates_only_its_two_regions_including_nodes_that_join_them()
+    {
+        var cluster = DevCluster.InRegions(Guid.Empty, 2, hasWitness: true, "os");
+        var network = Distant(cluster);
+        var cut = DevFaults.None.WithLink("west", "east", isCut: true);
+        Become(cut);
+        Assert.Equal(["n4", "n5", "n6"], cluster.Members.Where(other => network.IsCut(Here, other.Peer)).Select(other => other.Id));
+
+        var (added, west) = (cluster.Next(), cluster.Members[3].Peer);
+        DevCluster.WriteAdded(new DevLayout(_directory).ClusterFile, [added]);
+        Assert.True(network.IsCut(added.Peer, west));
+        Become(cut.WithLink("east", "west", isCut: false));
+        Assert.False(network.IsCut(Here, west));
+    }
+
+    [Fact]
+    public async Task Many_writes_and_their_answers_share_one_delay_each_way()
+    {
+        var arrived = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline));
+        var wire = new Wire(arrived.Reader);
+        using var connection = await new DevTransport(new Connections(wire), _network).ConnectAsync(IPEndPoint.Parse(There), Cancel);
+        Become(
+            new DevFaults
+            {
+                LateBy = new Dictionary<string, double> { [Here] = 200, [There] = 200 },
+            }
+        );
+        byte[] bytes = [.. Enumerable.Range(0, 100).Select(static number => (byte)number)];
+        foreach (var piece in bytes.Chunk(1))
+        {
+            Assert.True(connection.WriteAsync(piece, Cancel).AsTask().IsCompletedSuccessfully);
+            await arrived.Writer.WriteAsync(piece, Cancel);
+        }
+
+        await arrived.Writer.CompleteAsync();
+        using var received = new MemoryStream();
+        var reading = connection.Input.CopyToAsync(received, Cancel);
+        _time.Advance(TimeSpan.FromMilliseconds(199));
+        Assert.Equal((0, 0L), (wire.Written.Count, received.Length));
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        await reading;
+        Assert.Equal(bytes, wire.Written);
+        Assert.Equal(bytes, received.ToArray());
+    }
+
+    [Fact]
+    public async Task Bytes_do_not_overtake_those_in_flight_when_the_delay_ends()
+    {
+        using var wire = new Wire();
+        var line = new DelayLine(_network, Here, There, wire.WriteAsync, Cancel);
+        Become(Late);
+        await line.SendAsync(new byte[] { 1 }, Cancel);
+        Become(DevFaults.None);
+        await line.SendAsync(new byte[] { 2 }, Cancel);
+        await PassAsync(line.Arrival);
+        Assert.Equal([1, 2], wire.Written);
+    }
+
+    [Fact]
+    public async Task A_sender_waits_while_the_window_is_full()
+    {
+        var line = new DelayLine(_network, Here, There, static (_, _) => default, Cancel);
+        Become(Late);
+        await line.SendAsync(new byte[DelayLine.WindowBytes], Cancel);
+        var sending = line.SendAsync(new byte[1], Cancel).AsTask();
+        Assert.False(sending.IsCompleted);
+        _time.Advance(TimeSpan.FromMilliseconds(200));
+        await sending;
+    }
+
+    private DevNetwork Distant(DevCluster cluster)
+    {
+        var layout = new DevLayout(_directory);
+        File.WriteAllText(layout.ClusterFile, cluster.ToJson());
+        layout.WriteDelay(TimeSpan.FromMilliseconds(80));
+        return new DevNetwork(layout, Here, _time);
     }
 
     private void Become(DevFaults faults)

@@ -39,9 +39,25 @@ public sealed class LocalClusterTests : IDisposable
     [InlineData("n9 is not a node of", "slow", "n9", "200ms")]
     [InlineData("n9 is not a node of", "pause", "n9")]
     [InlineData("n9 is not a node of", "wipe", "n9")]
+    [InlineData("--delay can be at most 250ms", "--delay", "80")]
+    [InlineData("--regions must be 2 or 3", "--regions", "4")]
+    [InlineData("use --witness with --regions 2", "--witness")]
+    [InlineData("omit --nodes", "--regions", "2", "--nodes", "4")]
+    [InlineData("holds a cluster without regions", "--regions", "2")]
     public async Task Invalid_dev_commands_are_usage_errors(string sentence, params string[] words)
     {
         File.WriteAllText(ClusterFile, Cluster().ToJson());
+        Assert.Equal(ExitCode.Usage, await _terminal.RunAsync(["dev", .. words, "--data", _directory]));
+        Assert.Contains(sentence, _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("n4 is not a region", "cut", "east", "n4")]
+    [InlineData("n6 in east, west.", "kill", "north")]
+    [InlineData("holds a cluster with the regions east, west.", "--regions", "2", "--witness")]
+    public async Task Regions_that_a_cluster_does_not_have_are_usage_errors(string sentence, params string[] words)
+    {
+        File.WriteAllText(ClusterFile, DevCluster.InRegions(Guid.Empty, 2, hasWitness: false, "os").ToJson());
         Assert.Equal(ExitCode.Usage, await _terminal.RunAsync(["dev", .. words, "--data", _directory]));
         Assert.Contains(sentence, _terminal.Error, StringComparison.Ordinal);
     }
