@@ -50,6 +50,10 @@ public sealed record ClusterStatus(
     /// <summary>The databases and prefixes that are marked as caches; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CacheStatus>? Caches { get; init; }
+
+    /// <summary>The regions, the ones that vote, and the local prefixes; null in a cluster without regions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LayoutStatus? Layout { get; init; }
 }
 
 /// <summary>A database or prefix whose least recently used keys are evicted. The figures are of the whole cluster.</summary>
@@ -113,6 +117,10 @@ public sealed record MemberStatus(
     /// report it.
     /// </summary>
     public LinkStatus? Link { get; init; }
+
+    /// <summary>The name of the member's region; null in a cluster without regions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Region { get; init; }
 
     /// <summary>True if the member has a problem, or a clock that may be wrong.</summary>
     internal bool IsTroubled => (Problem ?? Node?.Problem) is not null || Node?.Clock is { IsCorrected: true } or { IsDisputed: true };

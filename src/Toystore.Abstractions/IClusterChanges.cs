@@ -53,6 +53,9 @@ public sealed record ChangeOrder(IReadOnlyList<ClusterChange> Changes)
 /// <c>set</c> (the cluster's <see cref="Setting"/> gets <see cref="Value"/>: alone and without a node),
 /// <c>cache</c> (the keys of <see cref="Database"/> and <see cref="Prefix"/> become a cache of <see cref="BytesMax"/>, beyond which they
 /// are evicted) and <c>uncache</c> (that mark is removed), each alone and without a node,
+/// <c>add-region</c> (<see cref="Region"/>, <see cref="Witness"/>; the first region consists of the present members),
+/// <c>remove-region</c> (<see cref="Region"/>, <see cref="Lost"/>), <c>voters</c> (<see cref="Regions"/>), <c>local</c> and <c>global</c>
+/// (<see cref="Prefix"/>), each alone and without a node,
 /// <c>level</c> (the cluster is raised to <see cref="Level"/>, or certainly stays there: alone and without a node) or <c>cancel</c> (undoes
 /// the last change that is still in progress: only to be planned, alone and without a node; then order the
 /// <see cref="ChangeReport.Changes"/> that the plan names).</param>
@@ -62,7 +65,7 @@ public sealed record ClusterChange(string What, string? Node = null)
     /// <summary>The id of the node that takes over, for <c>replace</c>.</summary>
     public string? By { get; init; }
 
-    /// <summary>True if the replaced member will not come back: its data counts as lost, as with <c>remove</c>.</summary>
+    /// <summary>True if the replaced member or the removed region will not come back: its data counts as lost.</summary>
     public bool Lost { get; init; }
 
     /// <summary>The address for other nodes: <c>host:port</c>. Null leaves it unchanged.</summary>
@@ -98,13 +101,25 @@ public sealed record ClusterChange(string What, string? Node = null)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Database { get; init; }
 
-    /// <summary>The beginning of the keys of a cache; null for the whole <see cref="Database"/>.</summary>
+    /// <summary>The beginning of local keys, or of the keys of a cache; null for a cache of the whole <see cref="Database"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Prefix { get; init; }
 
     /// <summary>The size of a cache in bytes, at least 64 KiB. It counts one copy of each key.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? BytesMax { get; init; }
+
+    /// <summary>The name of the region to add or remove, or of the one that a node joins.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Region { get; init; }
+
+    /// <summary>True if the added region only breaks ties: it keeps one copy of each key, and has no clients.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Witness { get; init; }
+
+    /// <summary>The names of the one to three regions that vote, the home first, for <c>voters</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Regions { get; init; }
 }
 
 /// <summary>The outcome of an order.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Toystore;
 
 /// <summary>
@@ -78,7 +80,12 @@ public sealed record TopologyMember(
     string? Disk,
     string? Heard,
     bool Away
-);
+)
+{
+    /// <summary>The name of the member's region; null in a cluster without regions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Region { get; init; }
+}
 
 /// <summary>A policy for concurrent writes to some keys.</summary>
 /// <param name="Prefix">The prefix of these keys, as text.</param>

@@ -140,23 +140,56 @@ internal static class OptionsReader
             found.Add("InitialOrder must be Slot or All, and InitialWithoutMajority must be Merge or Refuse.");
         }
 
+        // A node that joins needs its topology only for the members' addresses. It learns the regions from them.
+        var regionToJoin = options.Joins ? members.Find(member => member.Id == self)?.Region : null;
+        var regions = options.Joins ? RegionLayout.None : ReadRegions(options, members, found);
+        members = options.Joins ? members.ConvertAll(static member => member with { Region = null }) : members;
         if (found.Count == 0)
         {
-            found.AddRange(Topology.Problems(cluster, members, quorums, rules));
+            found.AddRange(Topology.Problems(cluster, members, quorums, rules, regions));
         }
 
         problems = found;
         return found.Count == 0
             ? () =>
-                new NodeSetup(self, Topology.Found(cluster, members, quorums, rules))
+                new NodeSetup(self, Topology.Found(cluster, members, quorums, rules, regions))
                 {
                     Joins = options.Joins,
+                    RegionToJoin = regionToJoin,
                     ListenPeer = listen,
                     Keys = keys,
                     Swim = swim,
                     SettingsToFound = settings,
                 }
             : null;
+    }
+
+    private static RegionLayout ReadRegions(ToystoreOptions options, List<Member> members, List<string> problems)
+    {
+        string[] names =
+        [
+            .. members.OrderBy(static member => member.Id).Select(static member => member.Region).OfType<string>().Distinct(),
+        ];
+        if (names.Length > 0 && members.Find(static member => member.Region is null) is { } without)
+        {
+            problems.Add($"Members must all have a region if one has; {without.Id} has none.");
+        }
+
+        if (names.Length == 0 && options.LocalPrefixes.Count > 0)
+        {
+            problems.Add("LocalPrefixes needs regions: give each member one.");
+        }
+
+        CheckNames(nameof(options.VotingRegions), options.VotingRegions);
+        CheckNames(nameof(options.Witnesses), options.Witnesses);
+        return new RegionLayout(
+            names.Select(name => new Region(name, options.Witnesses.Contains(name))),
+            options.VotingRegions.Count > 0 ? options.VotingRegions : names.Except(options.Witnesses).Take(1),
+            options.LocalPrefixes
+        );
+
+        void CheckNames(string option, IList<string> given) =>
+            problems.AddRange(given.Except(names).Select(name => $"{option} must name regions of members; no member is in \"{name}\"."));
     }
 
     private static void CheckTls(ToystoreOptions options, List<string> problems)
@@ -228,6 +261,12 @@ internal static class OptionsReader
             problems.Add($"{name}.Zone must be 1 to {Member.ZoneCharsMax} letters, digits, '-', '.' or '_'; it is \"{options.Zone}\".");
         }
 
+        var region = string.IsNullOrEmpty(options.Region) ? null : options.Region;
+        if (region is not null && !Member.IsZone(region))
+        {
+            problems.Add($"{name}.Region must be 1 to {Member.ZoneCharsMax} letters, digits, '-', '.' or '_'; it is \"{region}\".");
+        }
+
         CheckRange(problems, $"{name}.Weight", options.Weight, 1, Member.WeightMax);
         var http = ReadEndpoint(options.Http, $"{name}.Http", problems);
         var redis = ReadEndpoint(options.Redis, $"{name}.Redis", problems);
@@ -235,6 +274,7 @@ internal static class OptionsReader
             ? new Member(id, peer)
             {
                 Zone = options.Zone,
+                Region = region,
                 Weight = options.Weight,
                 HttpEndpoint = http,
                 RedisEndpoint = redis,

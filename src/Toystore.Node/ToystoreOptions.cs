@@ -60,6 +60,18 @@ public sealed class ToystoreOptions
     /// </summary>
     public IList<PolicyOptions> Policies { get; set; } = [];
 
+    /// <summary>
+    /// The regions that vote in a new cluster whose members have regions: one to three names, the home first. Default: the region of the
+    /// first member by id that is not in a witness. An existing cluster keeps its own (<see cref="IClusterChanges"/>).
+    /// </summary>
+    public IList<string> VotingRegions { get; set; } = [];
+
+    /// <summary>The regions of a new cluster that only break ties: they keep one copy of each key, and have no clients.</summary>
+    public IList<string> Witnesses { get; set; } = [];
+
+    /// <summary>The prefixes of the keys that a new cluster with regions reads and writes in the client's region.</summary>
+    public IList<string> LocalPrefixes { get; set; } = [];
+
     /// <summary>The directory of the node's data; created if it does not exist. Only for <see cref="StoreKind.RocksDb"/>.</summary>
     public string DataDirectory { get; set; } = "";
 
@@ -319,6 +331,12 @@ public sealed class MemberOptions
     /// enough.
     /// </summary>
     public string Zone { get; set; } = "default";
+
+    /// <summary>
+    /// The member's region: a data centre that keeps its own copies of every key. Either all founders have one, or none has. A node that
+    /// joins a cluster with regions names one of them. Default: null.
+    /// </summary>
+    public string? Region { get; set; }
 
     /// <summary>The member's share of the data relative to the others': 1..1000.</summary>
     public int Weight { get; set; } = 1;

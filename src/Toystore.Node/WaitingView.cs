@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Operators;
 
 namespace Toystore.Node;
 
@@ -23,7 +24,10 @@ internal sealed class WaitingView(NodeLifetime node, string problem) : IClusterV
                 member.Id == node.Self,
                 member.Id == node.Self ? problem : "It is not known.",
                 null
-            ))
+            )
+            {
+                Region = member.Region,
+            })
             .ToList();
         return new(
             new ClusterStatus(
@@ -38,6 +42,9 @@ internal sealed class WaitingView(NodeLifetime node, string problem) : IClusterV
                 kept.Writes,
                 members
             )
+            {
+                Layout = LayoutReport.Of(topology, members),
+            }
         );
     }
 

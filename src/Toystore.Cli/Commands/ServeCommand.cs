@@ -144,6 +144,7 @@ internal static class ServeCommand
                 "Join the cluster of this member instead of founding one (its HTTP address; separate several with commas). "
                     + "Use it with --data and --peer, and keep it unchanged for later starts."
             );
+            Add(SettingNames.Region, "NAME", "With --join: the region of this node, if the cluster has regions. It never changes.");
             Add(SettingNames.Zone, "NAME", "With --join: the failure domain of this node. [default: default]");
             Add(SettingNames.Weight, "NUMBER", "With --join: its share of the data, 1 to 1000. [default: 1]");
             Add(SettingNames.ClusterId, "GUID", "The id of the cluster, the same on all nodes.");
@@ -191,8 +192,15 @@ internal static class ServeCommand
             Add(
                 SettingNames.Member,
                 "MEMBER",
-                "A founding member, this one included: n2,peer=HOST:PORT,http=HOST:PORT,redis=HOST:PORT,zone=NAME,weight=NUMBER; repeatable."
+                "A founding member, this one included: n2,peer=HOST:PORT,http=HOST:PORT,redis=HOST:PORT,region=NAME,zone=NAME,weight=NUMBER; repeatable."
             );
+            Add(
+                SettingNames.VotingRegion,
+                "NAME",
+                "A region that votes in a new cluster, the home first; repeatable. [default: the first member's]"
+            );
+            Add(SettingNames.Witness, "NAME", "A region of a new cluster that only breaks ties; repeatable.");
+            Add(SettingNames.LocalPrefix, "PREFIX", "Keys that a new cluster reads and writes in the client's region; repeatable.");
         }
 
         public void AddTo(Command command)
@@ -207,15 +215,9 @@ internal static class ServeCommand
 
         private void Add(string name, string helpName, string description)
         {
-            var variable = name switch
-            {
-                SettingNames.Member => "TOYSTORE_MEMBERS",
-                SettingNames.Policy => "TOYSTORE_POLICIES",
-                _ => SettingNames.Variable(name),
-            };
             _options[name] = new Option<string[]>("--" + name)
             {
-                Description = $"{description} [{variable}]",
+                Description = $"{description} [{SettingNames.Variable(name)}]",
                 HelpName = helpName,
                 Arity = ArgumentArity.OneOrMore,
             };

@@ -27,6 +27,13 @@ internal sealed class ClusterFile : ISettingSource
             ]
     ).ToDictionary(SettingNames.Property, StringComparer.Ordinal);
 
+    private static readonly Dictionary<string, string> TextLists = new(StringComparer.Ordinal)
+    {
+        ["votingRegions"] = SettingNames.VotingRegion,
+        ["witnesses"] = SettingNames.Witness,
+        ["localPrefixes"] = SettingNames.LocalPrefix,
+    };
+
     /// <summary>The names of the properties that have a single value.</summary>
     public static IEnumerable<string> ScalarNames => Scalars.Keys;
 
@@ -80,6 +87,9 @@ internal sealed class ClusterFile : ISettingSource
             case "policies":
                 TakeAll(property, SettingNames.Policy, fileName, Policy);
                 break;
+            case var name when TextLists.TryGetValue(name, out var setting):
+                TakeAll(property, setting, fileName, Text);
+                break;
             case var name when Scalars.TryGetValue(name, out var setting):
                 if (property.Value.ValueKind != JsonValueKind.Null)
                 {
@@ -89,7 +99,7 @@ internal sealed class ClusterFile : ISettingSource
                 break;
             default:
                 throw new UsageException(
-                    $"{fileName} has an unknown property '{property.Name}'{Spelling.Advice(property.Name, [.. Scalars.Keys, "members", "policies"])}"
+                    $"{fileName} has an unknown property '{property.Name}'{Spelling.Advice(property.Name, [.. Scalars.Keys, .. TextLists.Keys, "members", "policies"])}"
                 );
         }
     }
@@ -104,7 +114,7 @@ internal sealed class ClusterFile : ISettingSource
         foreach (var (index, element) in property.Value.EnumerateArray().Index())
         {
             var origin = FormattableString.Invariant($"{property.Name}[{index}] in {fileName}");
-            if (element.ValueKind != JsonValueKind.Object)
+            if (element.ValueKind != JsonValueKind.Object && !TextLists.ContainsKey(property.Name))
             {
                 throw new UsageException($"{origin} must be an object: write {{ … }}.");
             }

@@ -84,17 +84,31 @@ internal sealed class ClusterToJoin : ISettingSource
             TimeProvider.System.GetUtcNow()
         );
         var isNew = !RetiredStore.IsStore(directory);
+        var entry = report?.Members.FirstOrDefault(member => member.Id == id.ToString());
+        if (entry is not null && Said(SettingNames.Region) is { } region && region.Text != entry.Region)
+        {
+            throw new UsageException(
+                $"{region.Origin} is '{region.Text}', but {id} is in {entry.Region ?? "no region"}, and a member cannot change its region. Omit it, or join with an empty directory."
+            );
+        }
+
         if (isNew && report is not null)
         {
             using var members = new ToystoreHttpClient(clientOf(nodes) with { Timeout = PatienceAtFirst });
-            InheritedSettings.Write(directory, (await members.StatusAsync(cancellationToken)).Members, Said(SettingNames.Redis)?.Text);
+            var status = await members.StatusAsync(cancellationToken);
+            if (entry is null)
+            {
+                CheckRegion(Said(SettingNames.Region), status);
+            }
+
+            InheritedSettings.Write(directory, status.Members, Said(SettingNames.Redis)?.Text);
         }
 
         var http = Said(SettingNames.Http)?.Text ?? new NodeAddress(peer.Host, 8101).ToString();
         var self = string.Create(CultureInfo.InvariantCulture, $"{id},peer={peer},http={http}");
-        foreach (var (name, part) in new[] { (SettingNames.Redis, "redis"), (SettingNames.Zone, "zone"), (SettingNames.Weight, "weight") })
+        foreach (var name in (string[])[SettingNames.Redis, SettingNames.Region, SettingNames.Zone, SettingNames.Weight])
         {
-            self += Said(name) is { } said ? $",{part}={said.Text}" : "";
+            self += Said(name) is { } said ? $",{name}={said.Text}" : "";
         }
 
         return new ClusterToJoin(cluster, id, new Setting(self, "this node"))
@@ -104,6 +118,21 @@ internal sealed class ClusterToJoin : ISettingSource
         };
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
+    }
+
+    private static void CheckRegion(Setting? region, ClusterStatus status)
+    {
+        string[] names = [.. (status.Layout?.Regions ?? []).Where(static each => each.Role != "leaving").Select(static each => each.Name)];
+        if (region is null && names.Length > 0)
+        {
+            throw new UsageException($"The cluster has regions: set --region to one of {string.Join(", ", names)}.");
+        }
+
+        if (region is not null && !names.Contains(region.Text))
+        {
+            var known = names.Length == 0 ? "the cluster has no regions" : $"the regions to join are {string.Join(", ", names)}";
+            throw new UsageException($"{region.Origin} is '{region.Text}', but {known}. `toystore region add` adds one.");
+        }
     }
 
     private static NodeAddress AddressForOthers(Setting? peer)

@@ -5,8 +5,8 @@ using Toystore.Settings;
 namespace Toystore.Cli.Serve;
 
 /// <summary>
-/// A member in one line: <c>n2,peer=10.0.0.2:9101,http=10.0.0.2:8101,redis=10.0.0.2:7101,zone=b,weight=2</c>. Only the id and <c>peer</c>
-/// are required.
+/// A member in one line: <c>n2,peer=10.0.0.2:9101,http=10.0.0.2:8101,redis=10.0.0.2:7101,region=east,zone=b,weight=2</c>. Only the id and
+/// <c>peer</c> are required.
 /// </summary>
 internal static class MemberText
 {
@@ -32,6 +32,7 @@ internal static class MemberText
         NodeAddress? peer = null,
             http = null,
             redis = null;
+        string? region = null;
         var zone = DefaultZone;
         var weight = 1;
         foreach (var part in parts.Skip(1))
@@ -43,6 +44,7 @@ internal static class MemberText
                 "peer" => NodeAddress.TryParse(value, out peer!),
                 "http" => NodeAddress.TryParse(value, out http!),
                 "redis" => NodeAddress.TryParse(value, out redis!),
+                "region" => (region = value).Length > 0,
                 "zone" => (zone = value).Length > 0,
                 "weight" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out weight)
                     && weight is >= 1 and <= WeightMax,
@@ -53,9 +55,10 @@ internal static class MemberText
                 problem = name switch
                 {
                     "peer" or "http" or "redis" => $"{name} of {id} is '{value}', which is not an address: write it like 127.0.0.1:9101.",
-                    "zone" => $"zone of {id} is empty: give it a name, or omit it.",
+                    "region" or "zone" => $"{name} of {id} is empty: give it a name, or omit it.",
                     "weight" => $"weight of {id} is '{value}': it must be a whole number, 1 to {WeightMax}.",
-                    _ => $"{id} has an unknown property '{name}'{Spelling.Advice(name, ["id", "peer", "http", "redis", "zone", "weight"])}",
+                    _ =>
+                        $"{id} has an unknown property '{name}'{Spelling.Advice(name, ["id", "peer", "http", "redis", "region", "zone", "weight"])}",
                 };
                 return false;
             }
@@ -67,7 +70,7 @@ internal static class MemberText
             return false;
         }
 
-        member = new ServeMember(id, zone, weight, peer, http, redis);
+        member = new ServeMember(id, zone, weight, peer, http, redis) { Region = region };
         return true;
     }
 }

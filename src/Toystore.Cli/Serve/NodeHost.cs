@@ -92,6 +92,9 @@ internal static class NodeHost
         options.N = settings.N;
         options.R = settings.R;
         options.W = settings.W;
+        options.VotingRegions = [.. settings.VotingRegions];
+        options.Witnesses = [.. settings.Witnesses];
+        options.LocalPrefixes = [.. settings.LocalPrefixes];
         foreach (var (setting, text) in settings.Node)
         {
             _ = setting.TrySet(options, text); // checked when it was read
@@ -112,6 +115,7 @@ internal static class NodeHost
                 new MemberOptions
                 {
                     Id = member.Id.ToString(),
+                    Region = member.Region,
                     Zone = member.Zone,
                     Weight = member.Weight,
                     Peer = member.Peer.ToString(),

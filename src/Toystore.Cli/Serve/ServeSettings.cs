@@ -41,6 +41,15 @@ internal sealed record ServeSettings
     /// <summary>The founding members by id, this node included. For a node that joins: itself and the members that it found.</summary>
     public required IReadOnlyList<ServeMember> Members { get; init; }
 
+    /// <summary>The regions that vote in a new cluster, the home first; empty for the default.</summary>
+    public IReadOnlyList<string> VotingRegions { get; init; } = [];
+
+    /// <summary>The regions of a new cluster that are witnesses.</summary>
+    public IReadOnlyList<string> Witnesses { get; init; } = [];
+
+    /// <summary>The local prefixes of a new cluster.</summary>
+    public IReadOnlyList<string> LocalPrefixes { get; init; } = [];
+
     /// <summary>True if the node asks the members of an existing cluster to let it join.</summary>
     public bool Joins { get; init; }
 
@@ -93,7 +102,11 @@ internal sealed record ServeSettings
 }
 
 /// <summary>A member with its addresses, zone and weight.</summary>
-internal sealed record ServeMember(NodeId Id, string Zone, int Weight, NodeAddress Peer, NodeAddress? Http, NodeAddress? Redis);
+internal sealed record ServeMember(NodeId Id, string Zone, int Weight, NodeAddress Peer, NodeAddress? Http, NodeAddress? Redis)
+{
+    /// <summary>The name of the member's region; null if it names none.</summary>
+    public string? Region { get; init; }
+}
 
 /// <summary>The conflict policy for keys with this prefix.</summary>
 internal sealed record PrefixPolicy(string Prefix, ConflictPolicy Policy);

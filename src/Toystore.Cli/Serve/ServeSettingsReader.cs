@@ -45,10 +45,14 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
                     listenPeer ?? new NodeAddress("127.0.0.1", 9101),
                     listenHttp ?? new NodeAddress("127.0.0.1", 8101),
                     listenRedis
-                ),
+                )
+                {
+                    Region = Find(SettingNames.Region)?.Text,
+                },
             ];
         }
 
+        CheckRegion(members.Find(member => member.Id == id));
         var n = Number(SettingNames.N, CopiesDefault, 1, CopiesMax);
         var r = Number(SettingNames.R, (n / 2) + 1, 1, n);
         var w = Number(SettingNames.W, (n / 2) + 1, 1, n);
@@ -73,6 +77,9 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
                     LogLevel = logLevel,
                     Policies = policies,
                     Members = members,
+                    VotingRegions = Texts(SettingNames.VotingRegion),
+                    Witnesses = Texts(SettingNames.Witness),
+                    LocalPrefixes = Texts(SettingNames.LocalPrefix),
                     Joins = Find(SettingNames.Join) is not null,
                     Network = network,
                     Membership = membership,
@@ -83,8 +90,8 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
                     ListenHttp = listenHttp,
                     ListenRedis = listenRedis,
                     ListenPeer = listenPeer,
-                    Tokens = [.. FindAll(SettingNames.Token).Select(token => token.Text)],
-                    ClusterKeys = [.. FindAll(SettingNames.ClusterKey).Select(key => key.Text)],
+                    Tokens = Texts(SettingNames.Token),
+                    ClusterKeys = Texts(SettingNames.ClusterKey),
                 },
                 []
             );
@@ -112,6 +119,18 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
 
     private IReadOnlyList<Setting> FindAll(string name) =>
         sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0) ?? [];
+
+    private string[] Texts(string name) => [.. FindAll(name).Select(static setting => setting.Text)];
+
+    private void CheckRegion(ServeMember? self)
+    {
+        if (self is not null && Find(SettingNames.Region) is { } given && given.Text != self.Region)
+        {
+            _problems.Add(
+                $"{given.Origin} is '{given.Text}', but the member entry of {self.Id} has {self.Region ?? "no region"}. Omit it: only a node that joins needs it."
+            );
+        }
+    }
 
     private ClusterId? Cluster(int members)
     {

@@ -25,6 +25,7 @@ internal static class SettingNames
     public const string Http = "http";
     public const string Id = "id";
     public const string Join = "join";
+    public const string LocalPrefix = "local-prefix";
     public const string LogLevel = "log-level";
     public const string Member = "member";
     public const string N = "n";
@@ -34,13 +35,27 @@ internal static class SettingNames
     public const string Policy = "policy";
     public const string R = "r";
     public const string Redis = "redis";
+    public const string Region = "region";
     public const string Token = "token";
+    public const string VotingRegion = "voting-region";
     public const string W = "w";
     public const string Weight = "weight";
+    public const string Witness = "witness";
     public const string Zone = "zone";
 
+    /// <summary>Returns the name of a repeatable setting's list in the environment and the file; null for any other setting.</summary>
+    public static string? ListOf(string name) =>
+        name switch
+        {
+            Member or ClusterKey or VotingRegion => name + "s",
+            Witness or LocalPrefix => name + "es",
+            Policy => "policies",
+            Token => name,
+            _ => null,
+        };
+
     /// <summary>Returns the name of the environment variable for a setting.</summary>
-    public static string Variable(string name) => "TOYSTORE_" + name.Replace('-', '_').ToUpperInvariant();
+    public static string Variable(string name) => "TOYSTORE_" + (ListOf(name) ?? name).Replace('-', '_').ToUpperInvariant();
 
     /// <summary>Returns the name of the property in the cluster's file for a setting, such as <c>probeInterval</c>.</summary>
     public static string Property(string name) =>
@@ -48,14 +63,13 @@ internal static class SettingNames
 }
 
 /// <summary>
-/// The settings in the environment. Several members, policies, keys or tokens are in one variable, separated by semicolons.
+/// The settings in the environment. The items of a list, such as members or tokens, are in one variable, separated by semicolons.
 /// </summary>
 internal sealed class EnvironmentSettings(Func<string, string?> environment) : ISettingSource
 {
     public IReadOnlyList<Setting> Find(string name)
     {
-        var variable = SettingNames.Variable(name) + (name is SettingNames.Member or SettingNames.ClusterKey ? "S" : "");
-        variable = name is SettingNames.Policy ? "TOYSTORE_POLICIES" : variable;
+        var variable = SettingNames.Variable(name);
         var text = environment(variable);
         if (string.IsNullOrEmpty(text) && name is SettingNames.Otlp)
         {
@@ -68,7 +82,7 @@ internal sealed class EnvironmentSettings(Func<string, string?> environment) : I
             return [];
         }
 
-        return name is SettingNames.Member or SettingNames.Policy or SettingNames.ClusterKey or SettingNames.Token
+        return SettingNames.ListOf(name) is not null
             ?
             [
                 .. text.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -18,7 +18,7 @@ internal static class ChangeText
         var found = new List<string>();
         foreach (var change in changes)
         {
-            if (Read(change, topology, found) is { } one)
+            if ((RegionText.Covers(change) ? RegionText.Read(change, topology, found) : Read(change, topology, found)) is { } one)
             {
                 read.Add(one);
             }
@@ -42,7 +42,7 @@ internal static class ChangeText
             "weight" => string.Create(CultureInfo.InvariantCulture, $"{change.Node} has weight {change.Weight}."),
             "zone" => $"{change.Node} is in zone {change.Zone}.",
             "address" => $"{change.Node} has other addresses.",
-            _ => throw new InvariantException($"an unknown change: {change}"),
+            _ => RegionText.Describe(change),
         };
 
     // Null if the change makes no sense; then the problems say why.
@@ -66,7 +66,7 @@ internal static class ChangeText
             "zone" => new TopologyChange.Rezone(node, change.Zone ?? Missing<string>($"Give a zone for {node}.", problems) ?? ""),
             "address" => ReadAddress(node, change, topology.Member(node), problems),
             _ => Missing<TopologyChange>(
-                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, level, set or cancel.",
+                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, add-region, remove-region, voters, local, global, level, set or cancel.",
                 problems
             ),
         };
@@ -89,7 +89,7 @@ internal static class ChangeText
             return ReadJoiner(successor, change, problems);
         }
 
-        return change is { Zone: null, Weight: null, Http: null, Redis: null }
+        return change is { Zone: null, Weight: null, Http: null, Redis: null } && (change.Region ?? member.Region) == member.Region
             ? member
             : Missing<Member>($"{successor} is already a member. Change its zone, weight or addresses separately.", problems);
     }
@@ -107,6 +107,7 @@ internal static class ChangeText
                 HttpEndpoint = ReadEndpoint(change.Http, problems),
                 RedisEndpoint = ReadEndpoint(change.Redis, problems),
                 Zone = change.Zone ?? Member.ZoneDefault,
+                Region = change.Region,
                 Weight = change.Weight ?? 1,
             }
             : null;

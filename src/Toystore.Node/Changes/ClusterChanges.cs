@@ -65,6 +65,23 @@ internal sealed class ClusterChanges(
             changes = back;
         }
 
+        var mustForce = false;
+        if (changes.Any(RegionText.Covers))
+        {
+            if (changes is not [var change])
+            {
+                return Refused("A change of regions cannot be combined with other changes. Make them one after the other.");
+            }
+
+            var now = await topology.TopologyAsync(cancellationToken);
+            if (RegionGuards.Objection(order, last, now) is { } objection)
+            {
+                return Refused(objection);
+            }
+
+            mustForce = RegionGuards.MustForce(change, now);
+        }
+
         switch (Judge(last, changes, order))
         {
             case ChangeOutcome.Refused(var reason):
@@ -78,7 +95,7 @@ internal sealed class ClusterChanges(
                     null
                 );
             case ChangeOutcome.Made(var next):
-                return await ChangeAsync(order, changes, last, next, cancellationToken);
+                return await ChangeAsync(order, changes, last, next, mustForce, cancellationToken);
             case var other:
                 throw new InvariantException($"an unknown outcome: {other}");
         }
@@ -118,12 +135,15 @@ internal sealed class ClusterChanges(
         IReadOnlyList<ClusterChange> changes,
         Topology last,
         Topology next,
+        bool mustForce,
         CancellationToken cancellationToken
     )
     {
         var disks = new DiskFigures(new MovesLeft(last), await StatusAsync(cancellationToken), reserve);
         var plan = PlanReport.Of(last, next, disks, _pace.CopiesPerSecond);
+        plan = plan with { Risks = [.. plan.Risks, .. RegionText.Risks(changes[0], last, next)] };
         var what = ChangeText.Describe(changes);
+        var summary = $"{what} {RegionText.NextSteps(changes[0], last, next) ?? Moves(plan)}";
         if (PlanReport.NoRoom(last, plan, disks) is { } full)
         {
             return new ChangeReport(false, full, last.Epoch.ToString(), changes, plan);
@@ -131,7 +151,23 @@ internal sealed class ClusterChanges(
 
         if (order.PlanOnly)
         {
-            return new ChangeReport(true, $"{what} {Moves(plan)} Nothing has been changed yet.", last.Epoch.ToString(), changes, plan);
+            return new ChangeReport(true, $"{summary} Nothing has been changed yet.", last.Epoch.ToString(), changes, plan);
+        }
+
+        if (mustForce)
+        {
+            var forced = await agreement.ForceRemovalAsync(last, next, what, cancellationToken);
+            var problem =
+                forced.NotTold.Count == 0
+                    ? forced.Problem
+                    : $"{what} But {string.Join(", ", forced.NotTold)} did not acknowledge the forced topology. Tell them: `toystore topology force {last.Epoch}`.";
+            return new ChangeReport(
+                problem is null,
+                problem ?? $"{summary} The topology was forced.",
+                agreement.Epoch.ToString(),
+                changes,
+                plan
+            );
         }
 
         using var limit = new CancellationTokenSource(Patience, time);
@@ -143,8 +179,13 @@ internal sealed class ClusterChanges(
                 edition => TopologyVerdict.Of(Judge(edition.Topology, changes, order)),
                 either.Token
             );
+            if (outcome is { Problem: null, Newest: { } newest } && RegionText.Covers(changes[0]))
+            {
+                await new OperatorDecisions(agreement, time).SpreadAsync(newest.Topology.Epoch, cancellationToken);
+            }
+
             var epoch = (outcome.Newest?.Topology ?? last).Epoch.ToString();
-            return new ChangeReport(outcome.Problem is null, outcome.Problem ?? $"{what} {Moves(plan)}", epoch, changes, plan);
+            return new ChangeReport(outcome.Problem is null, outcome.Problem ?? summary, epoch, changes, plan);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

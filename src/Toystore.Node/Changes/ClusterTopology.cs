@@ -121,7 +121,10 @@ internal sealed class ClusterTopology(TopologyAgreement agreement, NodeSetup set
             word.Disk == default ? null : word.Disk.ToString(),
             word.Newest == default ? null : word.Newest.ToString(),
             !isThere
-        );
+        )
+        {
+            Region = member.Region,
+        };
     }
 
     private string Summary(Decree? decree, bool decides, AcceptorName[] acceptors, List<TopologyMember> members)

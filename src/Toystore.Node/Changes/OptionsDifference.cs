@@ -42,6 +42,17 @@ internal static class OptionsDifference
         }
 
         Add("The list of policies", Text(options.Policies), Text(inForce.Policies));
+        if (!options.Regions.IsEmpty)
+        {
+            Add("The list of voting regions", string.Join(", ", options.Regions.Voting), string.Join(", ", inForce.Regions.Voting));
+            Add("The list of witnesses", Witnesses(options.Regions), Witnesses(inForce.Regions));
+            Add(
+                "The list of local prefixes",
+                string.Join(", ", options.Regions.LocalPrefixes),
+                string.Join(", ", inForce.Regions.LocalPrefixes)
+            );
+        }
+
         return found;
 
         void Add<T>(string what, T mine, T other) => found.AddRange(Sentence(what, mine, other, here, there));
@@ -57,6 +68,7 @@ internal static class OptionsDifference
             .. Sentence($"The HTTP address of {own.Id}", own.HttpEndpoint, its.HttpEndpoint, here, there),
             .. Sentence($"The Redis address of {own.Id}", own.RedisEndpoint, its.RedisEndpoint, here, there),
             .. Sentence($"The zone of {own.Id}", own.Zone, its.Zone, here, there),
+            .. Sentence($"The region of {own.Id}", own.Region ?? its.Region, its.Region, here, there), // options may be older than regions
             .. Sentence($"The weight of {own.Id}", own.Weight, its.Weight, here, there),
         ];
 
@@ -66,6 +78,9 @@ internal static class OptionsDifference
 
         static string Said(T value) => value?.ToString() is { Length: > 0 } text ? text : "not set";
     }
+
+    private static string Witnesses(RegionLayout layout) =>
+        string.Join(", ", layout.All.Where(static region => region.IsWitness).Select(static region => region.Name));
 
     private static string Text(ConflictPolicies policies) =>
         string.Join(

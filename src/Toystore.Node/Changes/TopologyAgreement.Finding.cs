@@ -145,11 +145,11 @@ internal sealed partial class TopologyAgreement
     }
 
     // A seed of an older release could not read the first topology of a later level. A seed that is away is assumed to run this release. A
-    // seed that cannot read the policies does not count: it has other options.
+    // seed that cannot read the policies or regions does not count: it has other options.
     private int LevelFor(SeedList seeds)
     {
         var level = _setup.LevelToFound;
-        while (level > _setup.Topology.Policies.Level && seeds.Nodes.ToArray().Any(IsOlder))
+        while (level > Math.Max(_setup.Topology.Policies.Level, _setup.Topology.Level.Number) && seeds.Nodes.ToArray().Any(IsOlder))
         {
             level--;
         }

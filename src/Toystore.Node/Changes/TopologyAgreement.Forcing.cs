@@ -12,7 +12,23 @@ internal sealed partial class TopologyAgreement
     /// Refused unless that topology is <paramref name="expected"/>, all members answer except those named as lost, and the present
     /// acceptors cannot decide. Called again for the same topology, it tells the members that were not reached before.
     /// </summary>
-    public async Task<ForceOutcome> ForceAsync(Epoch expected, IReadOnlyCollection<NodeId> lost, CancellationToken cancellationToken)
+    public Task<ForceOutcome> ForceAsync(Epoch expected, IReadOnlyCollection<NodeId> lost, CancellationToken cancellationToken) =>
+        ForceAsync(expected, lost, next: null, what: "", cancellationToken);
+
+    /// <summary>
+    /// Forces the topology that follows <paramref name="last"/>; the members that it removes are the lost ones. They are never members of
+    /// the new lineage, so a failover cannot stop half way.
+    /// </summary>
+    public Task<ForceOutcome> ForceRemovalAsync(Topology last, Topology next, string what, CancellationToken cancellationToken) =>
+        ForceAsync(last.Epoch, [.. MembersOf(last).Except(MembersOf(next))], next, what, cancellationToken);
+
+    private async Task<ForceOutcome> ForceAsync(
+        Epoch expected,
+        IReadOnlyCollection<NodeId> lost,
+        Topology? next,
+        string what,
+        CancellationToken cancellationToken
+    )
     {
         if (_current is not { } known)
         {
@@ -21,7 +37,8 @@ internal sealed partial class TopologyAgreement
 
         var words = await _calls.WordsAsync(MembersOf(known.Edition.Topology), tells: false, cancellationToken);
         if (
-            known.Decree.Epoch != expected
+            next is null
+            && known.Decree.Epoch != expected
             && known.Decree.Epoch.Lineage != expected.Lineage
             && known.Edition.Notes.Any(note => note.Epoch == expected)
         )
@@ -38,11 +55,11 @@ internal sealed partial class TopologyAgreement
         var epoch = new Epoch(Lineage(known.Decree.Epoch.Lineage), known.Decree.Epoch.Number + 1);
         var gone = lost.Count == 0 ? "" : $"; lost: {string.Join(", ", lost.Order())}";
         var edition = known.Edition.Next(
-            known.Edition.Topology,
+            next ?? known.Edition.Topology,
             epoch,
             _setup.Self,
             _time.GetUtcNow(),
-            $"Forced in the place of {expected}, whose acceptors ({Names(known.Decree)}) could not decide{gone}."
+            $"{what} Forced in the place of {expected}, whose acceptors ({Names(known.Decree)}) could not decide{gone}.".TrimStart()
         );
         var decree = known.Decree.Forced(epoch.Lineage, AcceptorChoice.Choose([], Candidates(edition.Topology, disks)), edition.Encode());
         if (await Acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is not RegisterReply.Learned)

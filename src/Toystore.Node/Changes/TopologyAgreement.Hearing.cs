@@ -143,7 +143,7 @@ internal sealed partial class TopologyAgreement
             try
             {
                 var what =
-                    $"Options that all members have. {string.Join(" ", OptionsDifference.Of(edition.Topology, options, "before", "now"))}";
+                    $"Options that all members have. {string.Join(" ", OptionsDifference.Of(edition.Topology, edition.Topology.WithSettingsOf(options), "before", "now"))}";
                 await ChangeAsync(
                     what,
                     newest =>

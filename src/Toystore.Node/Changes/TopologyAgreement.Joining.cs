@@ -52,6 +52,13 @@ internal sealed partial class TopologyAgreement
             return _timing.BetweenGossips;
         }
 
+        // Not left to the members, because those of an older release cannot read a request with a region.
+        if (_setup.Member.Region is { } region && edition.Topology.Regions.Find(region) is null)
+        {
+            Say($"{_setup.Self} cannot join the cluster. {RegionProblems.Unknown(edition.Topology.Regions, region)}");
+            return _timing.BetweenGossips;
+        }
+
         var there = MembersOf(edition.Topology).Where(words.ContainsKey).ToArray();
         if (there.Length == 0)
         {
@@ -99,7 +106,8 @@ internal sealed partial class TopologyAgreement
         using var within = new CancellationTokenSource(call.Deadline.Remaining(_time), _time);
         try
         {
-            var outcome = await ChangeAsync($"{member.Id} joined, at {member.PeerEndpoint} in zone {member.Zone}.", Join, within.Token);
+            var place = member.Region is null ? member.Zone : $"{member.Zone} of the region {member.Region}";
+            var outcome = await ChangeAsync($"{member.Id} joined, at {member.PeerEndpoint} in zone {place}.", Join, within.Token);
             return new PeerReply.Entered(outcome.Problem, isRefused && outcome.Problem is not null);
         }
         catch (OperationCanceledException)

@@ -19,8 +19,11 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// </summary>
     public bool Joins { get; init; }
 
+    /// <summary>The region that this node asks to join; null for a founder, and if it names none.</summary>
+    public string? RegionToJoin { get; init; }
+
     /// <summary>The member entry of this node, as its options describe it.</summary>
-    public Member Member => Topology.Member(Self)!;
+    public Member Member => Topology.Member(Self)! with { Region = Topology.RegionOf(Self) ?? RegionToJoin };
 
     /// <summary>
     /// The members in the options, which found the cluster. All of them must have the same options for everything that is in the topology.

@@ -76,6 +76,7 @@ internal sealed class ClusterView(
             Level = snapshot.Topology.Level.Number,
             Settings = snapshot.HasOneOrder ? ClusterSetting.Describe(snapshot.Topology.Settings) : null,
             Caches = caches.Status(),
+            Layout = LayoutReport.Of(snapshot.Topology, members),
             Upgrade = UpgradeOf(snapshot, answers),
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };
@@ -169,7 +170,7 @@ internal sealed class ClusterView(
         var deadline = Deadline.After(Patience, time);
         var asked = snapshot
             .Topology.Members.ToArray()
-            .Where(member => slot is not { } one || snapshot.Ring.IsOwner(one, member.Id))
+            .Where(member => slot is not { } one || snapshot.Ring.Whole.IsOwner(one, member.Id))
             .Select(member =>
                 (
                     member.Id,
@@ -262,12 +263,13 @@ internal sealed class ClusterView(
             member.PeerEndpoint.ToString(),
             member.HttpEndpoint?.ToString(),
             member.RedisEndpoint?.ToString(),
-            snapshot.Ring.SlotsOf(member.Id).Length,
+            snapshot.Ring.Whole.SlotsOf(member.Id).Length,
             node is not null,
             problem,
             node
         )
         {
+            Region = member.Region,
             Membership = MembershipOf(member.Id, answers),
             Link = member.Id == snapshot.Self ? null : LinkTo(member.Id),
         };

@@ -190,6 +190,9 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
         {
             "set" => $"{change.Setting} {change.Value}",
             "cache" or "uncache" => $"{change.Database ?? 0}/{change.Prefix} {change.BytesMax}",
+            "add-region" or "remove-region" => $"{change.Region}{(change.Witness ? " witness" : "")}{(change.Lost ? " lost" : "")}",
+            "voters" => string.Join(' ', change.Regions ?? []),
+            "local" or "global" => change.Prefix,
             _ => change.Node,
         };
         return $"{change.What} {details}".TrimEnd();

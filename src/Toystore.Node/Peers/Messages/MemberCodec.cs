@@ -6,12 +6,12 @@ namespace Toystore.Node.Peers.Messages;
 
 /// <summary>
 /// Encodes a node that asks to become a member, as it describes itself: <c>u64 id, u16 weight, text zone, text peer, text HTTP, text
-/// Redis</c>. Addresses are host:port, and empty where the node has none.
+/// Redis</c>, and <c>text region</c> if it has one. Addresses are host:port, and empty where the node has none.
 /// </summary>
 internal static class MemberCodec
 {
     /// <summary>The largest size of an encoded member, in bytes.</summary>
-    public const int BytesMax = 8 + 2 + (4 * 4) + Member.ZoneCharsMax + (3 * (Endpoint.HostCharsMax + 8));
+    public const int BytesMax = 8 + 2 + (5 * 4) + (2 * Member.ZoneCharsMax) + (3 * (Endpoint.HostCharsMax + 8));
 
     /// <summary>Writes a member.</summary>
     public static void Write(FrameWriter to, Member member)
@@ -22,6 +22,10 @@ internal static class MemberCodec
         to.Text(member.PeerEndpoint.ToString());
         to.Text(member.HttpEndpoint?.ToString());
         to.Text(member.RedisEndpoint?.ToString());
+        if (member.Region is not null)
+        {
+            to.Text(member.Region);
+        }
     }
 
     /// <summary>Reads a member; returns null if there is none. The topology decides whether the cluster can accept it.</summary>
@@ -29,12 +33,14 @@ internal static class MemberCodec
     {
         var (id, weight, zone) = (new NodeId(from.U64()), from.U16(), from.Text());
         var (peer, http, redis) = (Place(ref from), Place(ref from), Place(ref from));
+        var region = from.IsAtEnd ? null : from.Text();
         return from.HasFailed || id == default || peer is not { } there
             ? null
             : new Member(id, there)
             {
                 Weight = weight,
                 Zone = zone,
+                Region = region,
                 HttpEndpoint = http,
                 RedisEndpoint = redis,
             };
