@@ -17,7 +17,8 @@ public abstract record ReadOutcome
 
     /// <summary>
     /// True if the read missed its quorum and was answered by the owners that could be reached: the values may have been replaced or
-    /// deleted elsewhere. Only nodes with the setting <c>StaleReads</c> answer like this, and never with <see cref="NotFound"/>.
+    /// deleted elsewhere. Only nodes with the setting <c>StaleReads</c> answer like this, and a single owner never with
+    /// <see cref="NotFound"/>. A region that is cut off from the voters also marks reads with R = 1, whatever that setting is.
     /// </summary>
     public bool MayBeStale { get; init; }
 

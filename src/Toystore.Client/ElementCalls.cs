@@ -40,7 +40,10 @@ internal static class ElementCalls
                 {
                     MayBeStale = Replies.IsStale(answer),
                 },
-            Sent.Answered { Answer.Problem.Name: "not-found" } => new ElementReadOutcome.NotFound(),
+            Sent.Answered { Answer: { Problem.Name: "not-found" } answer } => new ElementReadOutcome.NotFound
+            {
+                MayBeStale = Replies.IsStale(answer),
+            },
             Sent.Answered { Answer: { Problem.Name: WrongType } answer } => new ElementReadOutcome.Invalid(answer.Detail)
             {
                 MayBeStale = Replies.IsStale(answer),

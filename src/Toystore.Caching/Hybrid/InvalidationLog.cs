@@ -74,7 +74,7 @@ internal sealed class InvalidationLog(IToystore store, string prefix, TimeProvid
                 case ReadOutcome.Found { MayBeStale: false } value: // a stale page may lack invalidations
                     found.Add((number, value));
                     break;
-                case ReadOutcome.NotFound:
+                case ReadOutcome.NotFound { MayBeStale: false }:
                     break;
                 default:
                     return null;

@@ -123,6 +123,9 @@ internal sealed class ClusterSnapshot
     /// <summary>True if a node is in this node's region, or the cluster has no regions.</summary>
     public bool IsNear(NodeId node) => Region is null || Topology.RegionOf(node) == Region;
 
+    /// <summary>True if a member is a voter of some slot, or the cluster has no regions.</summary>
+    public bool MayVote(Member member) => Region is null || !Voters.Ring.SlotsOf(member.Id).IsEmpty;
+
     /// <summary>
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed
     /// (docs/protocols/moves.md, rule 4).

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Collections;
 
@@ -27,6 +28,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     /// <summary>The generations whose element records it has.</summary>
     public ulong[] Generations => generations;
+
+    /// <summary>The view in which it was loaded and changed. The voters may lack the changes of a region (regions.md, rule 3).</summary>
+    public OwnerView View { get; init; }
 
     /// <summary>The elements.</summary>
     public Collection Collection => collection;

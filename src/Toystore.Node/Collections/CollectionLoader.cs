@@ -48,7 +48,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
             var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
             var before = cached.Digest;
-            var isRead = await ReadAsync(cluster, cached, cached.TakeArrivals(), needed);
+            var isRead = await ReadAsync(cluster, cached, TakeArrivals(cluster, cached, head), needed);
 
             // A quorum may miss an element that memory had, if it was written with a small W. It is awaited, so that its head stays.
             if (isWhole && cached.Digest != before && cached.Digest != head.Digest && parts.Replica.Clock > cached.AwaitsUntil)
@@ -92,7 +92,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
     private async Task ReadOwnAsync(ClusterSnapshot cluster, CachedCollection cached)
     {
-        if (cluster.Owns(Slot.Of(cached.Key)))
+        // A hub that stores the slot without voting begins with its own copy too. The digest of the head shows whether that lags.
+        if (cluster.Whole.Owns(Slot.Of(cached.Key)))
         {
             await local.ReadPagesAsync(cached.Key, page =>
             {
@@ -102,6 +103,18 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
 
         cached.IsLoaded = true;
+    }
+
+    // A hub that stores a slot without voting gets its own writes back as arrivals. They are not worth a round trip to another region.
+    private List<Key> TakeArrivals(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head)
+    {
+        var (arrivals, slot) = (cached.TakeArrivals(), Slot.Of(cached.Key));
+        if (head.Digest == cached.Digest && !cluster.Owns(slot) && cluster.Whole.Owns(slot))
+        {
+            arrivals.RemoveAll(record => parts.Replica.PeekKnown(StoreKey.Data(record)) is { } own && cached.Agrees(record, own));
+        }
+
+        return arrivals;
     }
 
     // Returns false if a read has failed. The records that are left count as arrivals then. Reads that fail beside others that succeed may
@@ -188,7 +201,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             if (
                 answers < needed
                 || !await MergeAsync(cluster, cached, differing, answers, needed)
-                || !await ReadAsync(cluster, cached, stale, needed: 1)
+                || !await ReadAsync(cluster, cached, stale, needed: cluster.Owns(slot) ? 1 : needed)
             )
             {
                 return false;

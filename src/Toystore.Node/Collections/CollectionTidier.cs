@@ -160,7 +160,7 @@ internal sealed class CollectionTidier(
     // Returns the record of a key if it says for good which elements show. Otherwise the key is noted again, unless others own it.
     private async ValueTask<Container?> SettleAsync(Key key, bool isSuspect)
     {
-        if (!parts.Cluster.Now.Owns(Slot.Of(key)))
+        if (!parts.Cluster.Now.Whole.Owns(Slot.Of(key)))
         {
             return null;
         }

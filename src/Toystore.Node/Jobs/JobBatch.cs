@@ -25,6 +25,9 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     /// <summary>The role in which the node is asked.</summary>
     public LeaderRole Role { get; init; }
 
+    /// <inheritdoc cref="Requests.LeaderChoice.IsInRegion"/>
+    public bool IsInRegion { get; init; }
+
     /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
     public bool IsLastResort { get; init; }
 

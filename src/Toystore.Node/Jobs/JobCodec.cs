@@ -21,6 +21,7 @@ internal static class JobCodec
     private const int LastResort = 2;
     private const int HasReceipt = 4; // from ClusterLevel.OfBallots on
     private const int IsShared = 8; // from ClusterLevel.OfOneOrder on
+    private const int InRegion = 16; // only in clusters with regions
     private const int OfTransaction = 1;
     private const int OfUser = 2; // from ClusterLevel.OfAccess on
     private const int HasDatabases = 4; // from ClusterLevel.OfDatabases on
@@ -72,7 +73,7 @@ internal static class JobCodec
         var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
         var to = new ByteWriter(bytes);
         var flags = (batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.IsShared ? IsShared : 0);
-        to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt)));
+        to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt) | (batch.IsInRegion ? InRegion : 0)));
         if (batch.Receipt is { } receipt)
         {
             to.Key(receipt.Key);
@@ -97,7 +98,8 @@ internal static class JobCodec
     public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
-        var flags = from.U8(max: ToFallback | LastResort | HasReceipt | IsShared);
+        var flags = from.U8(max: ToFallback | LastResort | HasReceipt | IsShared | InRegion);
+        from.Require((flags & InRegion) == 0 || (flags & (ToFallback | IsShared)) == ToFallback);
         var receipt = (flags & HasReceipt) != 0 ? new Receipt(from.Key(), (long)from.U64()) : null;
         from.Require(receipt is null || receipt.IsSound);
         var jobs = new Job[from.Count(bytesEach: 4)];
@@ -117,6 +119,7 @@ internal static class JobCodec
             {
                 IsLastResort = (flags & LastResort) != 0,
                 IsShared = isShared,
+                IsInRegion = (flags & InRegion) != 0,
                 Receipt = receipt,
             }
             : null;

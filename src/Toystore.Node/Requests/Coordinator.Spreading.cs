@@ -129,6 +129,12 @@ internal sealed partial class Coordinator
         Action<Dot>? minted = null
     )
     {
+        // An owner in another group is no stand-in: the dot of its hint would cover the writes that it has made in its own copy.
+        if (!request.Cluster.Owns(request.Slot) && request.Cluster.Whole.Owns(request.Slot))
+        {
+            return Refusals.TooFewVoters;
+        }
+
         // Step 6 of a PUT (ARCHITECTURE.md): the other owners get the new version while this node stores it.
         for (var attempt = 0; ; attempt++)
         {
@@ -209,7 +215,11 @@ internal sealed partial class Coordinator
             var canMint =
                 attempt < RemintsMax
                 && (ReferenceEquals(request.Cluster, begun) || !request.IsAtomic)
-                && request.Cluster.PositionOfSelf(request.Slot) >= 0 == self >= 0;
+                && (
+                    self >= 0
+                        ? request.Cluster.Owns(request.Slot)
+                        : !request.Cluster.Whole.Owns(request.Slot) && OwnerToStandInFor(request) >= 0
+                );
             if (written.State == WriteState.Done && written.Higher != default && written.Higher >= local.Newest.Time && canMint)
             {
                 // An equal reading may lose, because ties are broken by actor.
@@ -303,7 +313,11 @@ internal sealed partial class Coordinator
             return false; // other owners may have decided meanwhile, which this node would not know
         }
 
-        var leader = Leadership.UsualLeader(newer, slot);
+        if (Leadership.UsualLeader(newer, slot) is not { } leader)
+        {
+            return false;
+        }
+
         return leader == newer.Self
             || await parts.Peers.CallAsync(
                 leader,
@@ -341,7 +355,7 @@ internal sealed partial class Coordinator
     }
 
     // Returns the owner that this node stands in for. An owner and its stand-in count as one copy, so it picks the first unreachable one,
-    // if any. At least one owner of every slot is still a member.
+    // if any. Returns -1 if all owners were removed.
     private int OwnerToStandInFor(CoordinatedWrite request)
     {
         var owners = request.Cluster.Ring.AllOwners(request.Slot);

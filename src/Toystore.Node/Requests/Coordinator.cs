@@ -328,6 +328,12 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     // Counts the members that can stand in, including this node if it is no owner, up to the number needed.
     private int CountStandIns(ClusterSnapshot cluster, Slot slot, int needed)
     {
+        // A hint needs an owner to go to. After the loss of a region, a slot may have none until it has begun to move.
+        if (cluster.RemovedOf(slot).Count == cluster.Ring.AllOwners(slot).Length)
+        {
+            return 0;
+        }
+
         var count = 0;
         foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
         {

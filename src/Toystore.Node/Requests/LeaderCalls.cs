@@ -35,6 +35,9 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     public NodeId? RelayTo(NodeId node) =>
         Detours is { } detours && detours.Relays.TryGetValue(node, out var relay) && !CanReach(node) && CanReach(relay) ? relay : null;
 
+    /// <inheritdoc cref="ClusterSnapshot.IsNear"/>
+    public bool IsNear(NodeId node) => cluster.Now.IsNear(node);
+
     /// <summary>Returns the other members.</summary>
     public List<NodeId> Others() =>
         [.. cluster.Now.Topology.Members.ToArray().Select(static member => member.Id).Where(id => id != cluster.Now.Self)];
@@ -78,7 +81,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         && (node == cluster.Now.Self || (!IsSilent(node) && peers.Health(node).State is not (PeerState.Suspect or PeerState.Refusing)));
 
     /// <summary>
-    /// True if this node can reach neither a node that has reached it, nor a majority of the members. It must not lead for that node then:
+    /// True if this node can reach neither a node that has reached it, nor a majority of the voters. It must not lead for that node then:
     /// it could only refuse, and since it answers pings, nobody would pass over it.
     /// </summary>
     public bool IsCutOffFrom(NodeId sender)
@@ -88,9 +91,13 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
             return false;
         }
 
-        var members = cluster.Now.Topology.Members.ToArray();
-        return 2 * members.Count(member => CanReach(member.Id)) <= members.Length;
+        // Each voting region has as many of a slot's voters, whatever its size. Without regions, all members are one.
+        var regions = VotingMembers().GroupBy(static member => member.Region).ToList();
+        return 2 * regions.Count(region => 2 * region.Count(member => CanReach(member.Id)) > region.Count()) <= regions.Count;
     }
+
+    /// <summary>True if all members that may vote are likely to answer.</summary>
+    public bool ReachesAllVoters() => VotingMembers().All(member => member.Id == cluster.Now.Self || CanReach(member.Id));
 
     /// <summary>Notes that a node has not answered a request that should be instant.</summary>
     public void NoteSilent(NodeId node) => WatchOf(node).NoteSilent();
@@ -156,6 +163,8 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
             _ => reply,
         };
     }
+
+    private IEnumerable<Member> VotingMembers() => cluster.Now.Topology.Members.ToArray().Where(cluster.Now.MayVote);
 
     private bool CanReachOwners(Slot slot)
     {

@@ -147,8 +147,8 @@ internal struct LeaderSearch
             return;
         }
 
-        // If this node reaches everybody, only the hub is cut off, and it is about to give up its role.
-        if (asked.Role != LeaderRole.Owner && _parts.Leaders.Others().TrueForAll(_parts.Leaders.CanReach))
+        // If this node reaches all voters, only the hub is cut off, and it is about to give up its role.
+        if (asked.Role != LeaderRole.Owner && _parts.Leaders.ReachesAllVoters())
         {
             Refusal = Refusals.NoLeader;
             Choice = default;
@@ -173,7 +173,8 @@ internal struct LeaderSearch
     private void Skip(CandidateState state, WriteOutcome.NotDone refusal, bool wasReached = true)
     {
         var (asked, node) = (Choice, Choice.Node!.Value);
-        var isStandIn = asked.Role == LeaderRole.Owner && !_cluster.Ring.Owners(_slot!.Value).Contains(node);
+        var view = asked.IsInRegion ? _cluster.Fallback : _cluster;
+        var isStandIn = asked.Role == LeaderRole.Owner && !view.Ring.Owners(_slot!.Value).Contains(node);
         if (!isStandIn && (wasReached || _withoutMajority.Length == 0))
         {
             Refusal = refusal;
@@ -259,6 +260,13 @@ internal struct LeaderSearch
         }
 
         var isMajorityBusy = _busyOwners > _cluster.Ring.Owners(slot).Length / 2;
-        return isMajorityBusy ? default : Leadership.Choose(_cluster, slot, _kind, _stateOf) with { IsFallback = true };
+        return isMajorityBusy ? default : ChooseFallback(slot);
+    }
+
+    private readonly LeaderChoice ChooseFallback(Slot slot)
+    {
+        var isInRegion = _parts.GivesUpVoters(_cluster, slot);
+        var choice = Leadership.Choose(isInRegion ? _cluster.Fallback : _cluster, slot, _kind, _stateOf);
+        return choice with { IsFallback = true, IsInRegion = isInRegion };
     }
 }

@@ -59,7 +59,7 @@ internal static class Leadership
     }
 
     /// <summary>
-    /// Chooses the <em>hub</em>, which runs the jobs that use several slots: the member with the lowest id that is up. If all have refused,
+    /// Chooses the <em>hub</em>, which runs the jobs that use several slots: the member of the first rank that is up. If all have refused,
     /// the one with the best disk is the last resort.
     /// </summary>
     public static LeaderChoice ChooseHub(ClusterSnapshot cluster, Func<NodeId, CandidateState> stateOf)
@@ -88,12 +88,31 @@ internal static class Leadership
     /// <summary>
     /// Returns the rank of a member as the hub. One that is leaving comes last, since its removal would cut its rounds off.
     /// </summary>
-    public static (bool IsLeaving, ulong Id) RankAsHub(ClusterSnapshot cluster, NodeId node) =>
-        (cluster.Ring.Member(node) is null or { Phase: MemberPhase.Leaving }, node.Value);
+    public static (bool IsLeaving, int Region, ulong Id) RankAsHub(ClusterSnapshot cluster, NodeId node) =>
+        (cluster.Ring.Member(node) is null or { Phase: MemberPhase.Leaving }, RankOfRegion(cluster, node), node.Value);
 
-    /// <summary>Returns the leader of a slot while all members are up.</summary>
-    public static NodeId UsualLeader(ClusterSnapshot cluster, Slot slot) =>
-        Choose(cluster, slot, OperationKind.Atomic, static _ => CandidateState.Up).Node!.Value;
+    /// <summary>Returns the rank of a member's region: the voting regions in their order, then the others, and witnesses last.</summary>
+    public static int RankOfRegion(ClusterSnapshot cluster, NodeId node)
+    {
+        var layout = cluster.Topology.Regions;
+        if (layout.IsEmpty)
+        {
+            return 0;
+        }
+
+        var region = cluster.Topology.RegionOf(node);
+        var rank = 0;
+        while (rank < layout.Voting.Count && layout.Voting[rank] != region)
+        {
+            rank++;
+        }
+
+        return layout.Find(region) is { IsWitness: false } ? rank : RegionLayout.RegionsMax;
+    }
+
+    /// <summary>Returns the leader of a slot while all members are up; null if all its owners were removed.</summary>
+    public static NodeId? UsualLeader(ClusterSnapshot cluster, Slot slot) =>
+        Choose(cluster, slot, OperationKind.Atomic, static _ => CandidateState.Up).Node;
 
     /// <summary>Returns what is known of the members once one of them has refused.</summary>
     public static Func<NodeId, CandidateState> With(this Func<NodeId, CandidateState> stateOf, NodeId node, CandidateState state) =>
@@ -136,6 +155,9 @@ internal readonly record struct LeaderChoice
 
     /// <summary>True if another node may lead, so that this one runs only operations that merge, and asks nobody before.</summary>
     public bool IsFallback { get; init; }
+
+    /// <summary>True if the fallback uses the owners in the sender's region instead of the voters.</summary>
+    public bool IsInRegion { get; init; }
 
     /// <summary>True if the node has refused, but no other can do better. A full one then runs the operations that only remove.</summary>
     public bool IsLastResort { get; init; }

@@ -47,7 +47,10 @@ internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards lag
         return Cost(peers.Health(owners[one])) <= Cost(peers.Health(owners[other])) ? one : other;
     }
 
-    private int RankOf(NodeId owner) =>
+    // Among owners in the same state, those in this node's region come first.
+    private int RankOf(NodeId owner) => (2 * RankOfState(owner)) + (leaders.IsNear(owner) ? 0 : 1);
+
+    private int RankOfState(NodeId owner) =>
         peers.Health(owner).State switch
         {
             PeerState.Up when leaders.IsSilent(owner) => 2,

@@ -356,7 +356,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     private bool TryForward(Key key, Slot slot, Value value, WriteOrder order)
     {
         var asked = _cluster!.RemovedOf(slot);
-        if (IsRouted || !TryPick(slot, ref asked, _forwarded, out var owner))
+        if (IsRouted || parts.SkipsVoters(_cluster, slot) || !TryPick(slot, ref asked, _forwarded, out var owner))
         {
             return false;
         }

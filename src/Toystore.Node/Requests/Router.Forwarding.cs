@@ -36,16 +36,26 @@ internal sealed partial class Router
         if (options.DependsOnValue)
         {
             var began = parts.Time.GetTimestamp();
-
-            // The atomic operation may have used up its time on finding that the owners are away.
             var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
             parts.Waits?.NoteLeader(key, began);
             return atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
-                ? await Leader.AddToShareAsync(snapshot, key, options, Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time))
+                ? await AddToShareAsync(snapshot, slot, key, options)
                 : atomic;
         }
 
+        if (parts.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
+        {
+            return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
+        }
+
         var outcome = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
+        var lacksOwners =
+            outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false } && outcome != Refusals.Held;
+        if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
+        {
+            return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
+        }
+
         return outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : outcome;
     }
 

@@ -62,23 +62,19 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             options = options.IsOrdered ? OptionsOfRedis(snapshot, key, options) : options;
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
-            var acceptsStale = parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
+            var acceptsStale = AcceptsStale(options);
             var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
             var outcome =
                 parts.Doubt is { } doubt
                     ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
+                : acceptsStale && parts.SkipsVoters(snapshot, Slot.Of(key)) ? NoVoters(snapshot, key)
                 : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
                 : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            if (
-                acceptsStale
-                && outcome is ReadOutcome.Unavailable
-                && parts.Doubt is null
-                && (!options.IsOrdered || MayFallBack(key, outcome))
-            )
+            if (outcome is ReadOutcome.Unavailable && parts.Doubt is null && (!options.IsOrdered || MayFallBack(key, outcome)))
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 snapshot = snapshot.ContinueIn(parts.Cluster.Now, key);
-                outcome = await coordinator.ReadStaleAsync(snapshot, key, options, end, cancellationToken) ?? outcome;
+                outcome = await ReadWithoutQuorumAsync(snapshot, key, options, end, cancellationToken) ?? outcome;
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -258,6 +254,9 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             Leave(isLocal);
         }
     }
+
+    private bool AcceptsStale(ReadOptions options) =>
+        parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
 
     private string? ProblemOfOrder(ListOptions options) =>
         options.Order != ListOrder.Store && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing

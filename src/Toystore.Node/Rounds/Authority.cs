@@ -76,6 +76,11 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Returns the authority of work that is about to read its keys.</summary>
     public static Authority For(RoundWork work, LeaderParts parts, ClusterSnapshot cluster)
     {
+        if (work.IsInRegion)
+        {
+            return new Unvoted(parts, cluster, work.Slot, Refusals.TooFewVoters);
+        }
+
         if (work.IsAtHub && work is not { IsFallback: true, Claim.Refusal: not null })
         {
             // Jobs enter each slot when they first use it, so that their proposal has no other slots.

@@ -40,6 +40,9 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <inheritdoc/>
     public override bool IsFallback => _requests is [var first, ..] && Fallbacks.IsFallback(first);
 
+    /// <inheritdoc/>
+    public override bool IsInRegion => _requests is [{ Batch.IsInRegion: true }, ..];
+
     /// <summary>The batches. The lock of the queues guards them until the work starts.</summary>
     public IReadOnlyList<JobRequest> Requests => _requests;
 
@@ -53,6 +56,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         if (
             _requests.Count == RequestsMax
             || (_requests.Count > 0 && (request.IsShared != IsShared || Fallbacks.IsFallback(request) != IsFallback))
+            || (_requests.Count > 0 && request.Batch.IsInRegion != IsInRegion)
         )
         {
             return false;

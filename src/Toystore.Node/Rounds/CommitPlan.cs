@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Storage;
@@ -31,6 +32,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
     /// <summary>The limits of packing.</summary>
     public required PackingLimits Limits { get; init; }
+
+    /// <summary>The view in which the keys were read.</summary>
+    public OwnerView View { get; init; }
 
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes { get; } = new(1);
@@ -284,6 +288,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         {
             IsLoaded = true,
             WholeUnder = 0,
+            View = View,
         };
         cache.Add(created);
         return created;

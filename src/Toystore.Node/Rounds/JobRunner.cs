@@ -171,7 +171,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 }
 
                 Report(job);
-                return needed == Certainty.Stale && certainty == Certainty.Stale ? JobOutcome.Replied(new Reply.Stale(run.Reply)) : run;
+                return needed == Certainty.Stale && certainty < Certainty.Sloppy ? JobOutcome.Replied(new Reply.Stale(run.Reply)) : run;
             }
 
             _ = Keys.TakeRefusals(); // the run that replies reports them
@@ -254,7 +254,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
         // A write needs W nodes even if it changes nothing. Otherwise a node that is cut off would acknowledge every removal.
         var hasChanged = Keys.Journal.Count > firstChange;
-        if (hasChanged || UnconfirmedReads.FirstOf(job.Keys.ToArray(), Keys) is not { } unread)
+        if (hasChanged || UnconfirmedReads.FirstOf(job.Keys.ToArray(), Keys) is not { Certainty: not Certainty.InRegion } unread)
         {
             return true;
         }

@@ -52,6 +52,9 @@ internal sealed class KeyOpener(
             return null;
         }
 
+        // The owners in a region may all lack a write of the voters (regions.md, rule 3).
+        certainty = cluster.View == OwnerView.Fallback && certainty > Certainty.InRegion ? Certainty.InRegion : certainty;
+
         // One owner cannot say that a key does not exist.
         var ifAbsent = certainty == Certainty.Stale ? Certainty.Alone : certainty;
         var moment = UnixTime.From(now);
@@ -79,7 +82,7 @@ internal sealed class KeyOpener(
         }
 
         var isAlive = head.IsAlive(moment);
-        var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot));
+        var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View);
         var isNewlyLoaded = cached is { IsLoaded: false };
         if (cached is not null)
         {
@@ -252,7 +255,7 @@ internal sealed class KeyOpener(
         new HoldingRead(parts, coordinator, cluster, key, hold) { OwnersUp = unheld.Answers }.RunAsync(deadline);
 
     // Returns null for a collection without element records, which each round decodes from the record of its key.
-    private CachedCollection? CachedOf(Key key, CollectionHead head, ulong since)
+    private CachedCollection? CachedOf(Key key, CollectionHead head, ulong since, OwnerView view)
     {
         if (!head.HasRecords)
         {
@@ -260,9 +263,9 @@ internal sealed class KeyOpener(
             return null;
         }
 
-        if (cache.Find(key) is not { } cached || !cached.Suits(head, since))
+        if (cache.Find(key) is not { } cached || !cached.Suits(head, since) || cached.View != view)
         {
-            cache.Add(cached = new CachedCollection(key, head.RecordGenerations, new Collection(head.Type), since));
+            cache.Add(cached = new CachedCollection(key, head.RecordGenerations, new Collection(head.Type), since) { View = view });
         }
 
         return cached;
@@ -369,6 +372,9 @@ internal enum Certainty
 
     /// <summary>As this node has it, an owner that knows the key and has content for it: enough for a read that may be stale.</summary>
     Stale,
+
+    /// <summary>As a quorum in this node's region has it: enough for a read that may be stale, even if the key is absent.</summary>
+    InRegion,
 
     /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
     Sloppy,

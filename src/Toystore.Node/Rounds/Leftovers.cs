@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
 using Toystore.Tasks;
 
@@ -26,7 +27,7 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
     }
 
     /// <summary>Stores the remaining removals, until one fails.</summary>
-    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options)
+    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options, OwnerView view = OwnerView.Voters)
     {
         var coordination = parts.Coordination;
         using (removals)
@@ -34,7 +35,7 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
             foreach (var (slot, some) in BySlot())
             {
                 await Task.Yield();
-                var cluster = coordination.Cluster.Now;
+                var cluster = coordination.Cluster.Now.In(view);
                 var deadline = Deadline.After(coordination.Limits.Timeout, coordination.Time);
                 var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], [.. some.Select(static each => each.Write)], options)
                 {

@@ -201,8 +201,19 @@ internal sealed class OpenedKeys(
     // True if a job may go on to a slot with other owners. It would be too late then to find out whether the first slots have a quorum.
     private bool MayMeetOtherOwners(List<JobRequest> requests) =>
         authority is Borrowed
-        && authority.Cluster.Ring.Owners(authority.Home).Length < authority.Cluster.Topology.Members.Length
+        && authority.Cluster.Ring.Owners(authority.Home).Length < CountVoters()
         && requests.Exists(static request => Array.Exists(request.Jobs, static job => job.MayUseOtherKeys));
+
+    private int CountVoters()
+    {
+        var count = 0;
+        foreach (var member in authority.Cluster.Topology.Members)
+        {
+            count += authority.Cluster.MayVote(member) ? 1 : 0;
+        }
+
+        return count;
+    }
 
     private void Want(Key key)
     {

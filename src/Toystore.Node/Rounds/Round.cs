@@ -15,28 +15,35 @@ namespace Toystore.Node.Rounds;
 /// Slots succeed or fail separately. Work that has to wait for anything, such as a disk, a quorum read or a long script, leaves the round
 /// and gets a commit of its own.
 /// </remarks>
-internal sealed partial class Round(LeaderParts parts)
+internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerView.Voters)
 {
     private readonly CoordinationParts _coordination = parts.Coordination;
-    private readonly ClusterSnapshot _cluster = parts.Coordination.Cluster.Now;
+    private readonly ClusterSnapshot _cluster = parts.Coordination.Cluster.Now.In(view);
 
     /// <summary>Runs work to its end.</summary>
     public static void Run(LeaderParts parts, List<RoundWork> all)
     {
+        if (all.Exists(static work => work.IsInRegion))
+        {
+            var inRegion = all.FindAll(static work => work.IsInRegion);
+            all.RemoveAll(static work => work.IsInRegion);
+            Begin(parts, inRegion, OwnerView.Fallback);
+        }
+
         new Round(parts).Claim(all);
         Begin(parts, all);
     }
 
     // Sampled work gets a round of its own, so that its trace shows its calls and no others.
-    private static void Begin(LeaderParts parts, List<RoundWork> all)
+    private static void Begin(LeaderParts parts, List<RoundWork> all, OwnerView view = OwnerView.Voters)
     {
         foreach (var sampled in all.FindAll(static work => work.Span is not null))
         {
             all.Remove(sampled);
-            _ = new Round(parts).RunAsync([sampled], sampled.Span);
+            _ = new Round(parts, view).RunAsync([sampled], sampled.Span);
         }
 
-        _ = new Round(parts).RunAsync(all, span: null);
+        _ = new Round(parts, view).RunAsync(all, span: null);
     }
 
     private async Unawaited RunAsync(List<RoundWork> all, Activity? span)

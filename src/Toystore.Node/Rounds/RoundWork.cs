@@ -58,6 +58,9 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>True if its jobs were sent as fallbacks, at level 7.</summary>
     public virtual bool IsFallback => false;
 
+    /// <summary>True if it uses the owners in this node's region, and so has no ballot (regions.md, rule 3).</summary>
+    public virtual bool IsInRegion => false;
+
     /// <summary>Returns what it needs before it reads, at an owner in a cluster with ballots. Ask once for each round.</summary>
     public virtual LeadNeed TakeNeed() => LeadNeed.None;
 

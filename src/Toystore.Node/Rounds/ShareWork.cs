@@ -21,6 +21,9 @@ internal sealed class ShareWork(
 ) : RecordWork(parts, cluster, key, options, deadline)
 {
     /// <inheritdoc/>
+    public override bool IsInRegion => Cluster.View == OwnerView.Fallback;
+
+    /// <inheritdoc/>
     protected override async ValueTask<Ending> PlanAsync()
     {
         var needed = Cluster.Ring.QuorumsOf(Slot).Reads;

@@ -35,7 +35,9 @@ internal sealed partial class CommandRouter
         return await RouteAsync(job with { Client = null, Order = JobOrder.None });
 
         bool HasStandIn(Slot slot) =>
-            cluster.Ring.Owners(slot).Length < cluster.Topology.Members.Length
-            && !cluster.Ring.Owners(slot).ToArray().All(parts.Leaders.CanReach);
+            (
+                cluster.Ring.Owners(slot).Length < cluster.Ring.AllOwners(slot).Length
+                || cluster.Ring.PreferenceList(slot).StandIns.GetEnumerator().MoveNext()
+            ) && !cluster.Ring.Owners(slot).ToArray().All(parts.Leaders.CanReach);
     }
 }

@@ -257,6 +257,7 @@ internal sealed partial class JobRouter
         {
             IsShared = isShared,
             Role = choice.Role,
+            IsInRegion = choice.IsInRegion,
             Receipt = receipt,
             IsLastResort = choice.IsLastResort,
             AcceptsStale = _parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),

@@ -80,7 +80,15 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
             return null;
         }
 
-        var candidates = others.Except(missing).Take(RelaysAskedMax).ToList();
+        // The members of a region tend to lose the same links, so the regions take turns.
+        var candidates = others
+            .Except(missing)
+            .GroupBy(cluster.Topology.RegionOf)
+            .SelectMany(static region => region.Index())
+            .OrderBy(static each => each.Index)
+            .Select(static each => each.Item)
+            .Take(RelaysAskedMax)
+            .ToList();
         var ways = missing.SelectMany(node => candidates.Select(relay => (Node: node, Relay: relay))).ToList();
         var answers = await Task.WhenAll(ways.Select(way => Leaders.PingThroughAsync(way.Relay, way.Node)));
         var relays = ways.Where((_, index) => answers[index]).DistinctBy(static way => way.Node).ToDictionary();

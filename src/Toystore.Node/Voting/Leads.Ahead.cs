@@ -40,6 +40,7 @@ internal sealed partial class Leads
                 .Ahead.Slots.GroupBy(slot => FirstReachableOwner(cluster, slot))
                 .Where(ofOwner => asHub || ofOwner.Key == cluster.Self)
                 .SelectMany(ofOwner => InBatches(ofOwner.Where(slot => IsWorthClaiming(cluster, slot, asHub)), () => size));
+            var quickest = ClaimTimeout;
             foreach (var slots in batches)
             {
                 var began = parts.Time.GetTimestamp();
@@ -48,8 +49,12 @@ internal sealed partial class Leads
                     return;
                 }
 
-                // Clients' writes wait behind a batch, so it should take only a sixteenth of their timeout.
-                var growth = Math.Min(AheadGrowthMax, parts.Coordination.Limits.Timeout / 16 / parts.Time.GetElapsedTime(began));
+                // Clients' writes wait behind a batch, so it should take only a sixteenth of their timeout. The round trips between
+                // regions come on top of that, since a smaller batch would not save them.
+                var took = parts.Time.GetElapsedTime(began);
+                quickest = took < quickest && took > TimeSpan.Zero ? took : quickest;
+                var distance = cluster.Region is null ? TimeSpan.Zero : quickest;
+                var growth = Math.Min(AheadGrowthMax, ((parts.Coordination.Limits.Timeout / 16) + distance) / took);
                 size = Math.Min(Math.Max(AheadSlotsMin, (int)(size * growth)), parts.Ahead.SlotsAtOnce);
                 await Task.Yield(); // this thread serves sockets too
             }

@@ -3,13 +3,14 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node.Voting;
 
 /// <content>
 /// Proposals for several slots with the same owners, which one of these recovers whole, without the hub (docs/protocols/rounds.md). The
 /// slots of a lost leader have different next owners, which would take the ballots from each other. So all leave the recovery to the
-/// reachable owner with the lowest id.
+/// reachable owner with the lowest id, in the first region that has one.
 /// </content>
 internal sealed partial class Leads
 {
@@ -88,7 +89,7 @@ internal sealed partial class Leads
         }
 
         var reachable = cluster.Ring.Owners(lead.Slot).ToArray().Where(parts.Coordination.Leaders.CanReach);
-        return reachable.DefaultIfEmpty(cluster.Self).MinBy(static owner => owner.Value);
+        return reachable.DefaultIfEmpty(cluster.Self).MinBy(owner => (Leadership.RankOfRegion(cluster, owner), owner.Value));
     }
 
     // `others`: the results of this node's elections in the proposal's other slots.

@@ -38,7 +38,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
 
     /// <summary>True if this node is the only owner of a slot. Its store then writes a round whole or not at all, without a vote.</summary>
     public static bool IsSoleOwner(ClusterSnapshot cluster, Slot slot) =>
-        cluster.Ring.AllOwners(slot) is [var only] && only == cluster.Self;
+        cluster.View == OwnerView.Voters && cluster.Ring.AllOwners(slot) is [var only] && only == cluster.Self;
 
     /// <summary>
     /// True if a round may run on this node's copies alone, and put their digests into its proposal: with one other owner they are a read

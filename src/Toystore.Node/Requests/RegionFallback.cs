@@ -1,0 +1,54 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Decides when a sloppy request for a global key uses the owners in its client's region instead of the voters (regions.md, rule 3). Only
+/// the client's node decides. A region whose owners are the voters falls back on stand-ins, as a cluster without regions does.
+/// </summary>
+internal static class RegionFallback
+{
+    /// <summary>True if a request need not try the voters, because too few of them are up even for a read.</summary>
+    public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    {
+        if (cluster.Region is null)
+        {
+            return false;
+        }
+
+        var up = 0;
+        foreach (var voter in cluster.Ring.Owners(slot))
+        {
+            up += voter == cluster.Self || (cluster.IsMember(voter) && parts.Peers.Health(voter).IsCountedOn) ? 1 : 0;
+        }
+
+        return up < cluster.Ring.QuorumsOf(slot).Reads && HasOwnGroup(cluster, slot);
+    }
+
+    /// <summary>
+    /// True if a request that has failed at the voters goes on in the region. Suspects now count as out of reach, and the future voters of
+    /// a moving slot count too.
+    /// </summary>
+    public static bool GivesUpVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        HasOwnGroup(cluster, slot) && OwnersNeeded.Of(cluster, slot).Missing(cluster, slot, voter => parts.Reaches(cluster, voter)) > 0;
+
+    private static bool HasOwnGroup(ClusterSnapshot cluster, Slot slot) =>
+        cluster.View == OwnerView.Voters
+        && !AreNear(cluster, cluster.Ring.AllOwners(slot))
+        && AreNear(cluster, cluster.Fallback.Ring.AllOwners(slot));
+
+    private static bool AreNear(ClusterSnapshot cluster, ReadOnlySpan<NodeId> owners)
+    {
+        foreach (var owner in owners)
+        {
+            if (!cluster.IsNear(owner))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

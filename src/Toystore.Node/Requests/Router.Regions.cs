@@ -1,0 +1,69 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>Serves global keys in this node's region while their voters are out of reach (<see cref="RegionFallback"/>).</summary>
+internal sealed partial class Router
+{
+    private static ReadOutcome.Unavailable NoVoters(ClusterSnapshot snapshot, Key key) =>
+        new(snapshot.Ring.QuorumsOf(Slot.Of(key)).Reads, 0, "Too few of the key's voters, and of its owners in this region, are up.");
+
+    private static bool MayWriteInRegion(ClusterSnapshot snapshot, Slot slot, WriteOptions options) =>
+        options.Sloppy != false && (options.W is null || options.W <= snapshot.Fallback.Ring.Owners(slot).Length);
+
+    // All copies are reported as those of stand-ins, since a strict read may miss the write.
+    private static WriteOutcome? AsSloppy(WriteOutcome? outcome) =>
+        outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : outcome;
+
+    // Answers a read that has missed its quorum, as far as it accepts a stale answer. One with R = 1 has never ruled that out.
+    private async ValueTask<ReadOutcome?> ReadWithoutQuorumAsync(
+        ClusterSnapshot snapshot,
+        Key key,
+        ReadOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        if (
+            options is { Sloppy: not false, RefusesStale: false }
+            && (AcceptsStale(options) || options.R == 1)
+            && parts.GivesUpVoters(snapshot, Slot.Of(key))
+        )
+        {
+            (snapshot, options) = (snapshot.Fallback, options with { IsOrdered = false });
+            var soon = Deadline.After(deadline.Remaining(parts.Time) * QuorumShare, parts.Time);
+            var outcome = await coordinator.ReadAsync(snapshot, key, options, soon, cancellationToken);
+            if (outcome is not ReadOutcome.Unavailable)
+            {
+                parts.Counters.CountStaleRead();
+                return outcome with { MayBeStale = true };
+            }
+        }
+
+        return AcceptsStale(options) ? await coordinator.ReadStaleAsync(snapshot, key, options, deadline, cancellationToken) : null;
+    }
+
+    private async ValueTask<WriteOutcome?> WriteInRegionAsync(
+        ClusterSnapshot snapshot,
+        Slot slot,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline
+    )
+    {
+        parts.Counters.CountFallback();
+        return AsSloppy(await WriteAtOwnerAsync(snapshot.Fallback, slot, key, value, options, deadline));
+    }
+
+    // The atomic operation may have used up its time on finding that the owners are away.
+    private async ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
+    {
+        var deadline = Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time);
+        return MayWriteInRegion(snapshot, slot, options) && parts.GivesUpVoters(snapshot, slot)
+            ? AsSloppy(await Leader.AddToShareAsync(snapshot.Fallback, key, options, deadline))
+            : await Leader.AddToShareAsync(snapshot, key, options, deadline);
+    }
+}
