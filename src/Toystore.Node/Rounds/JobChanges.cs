@@ -29,11 +29,7 @@ internal sealed class JobChanges(
     Deadline deadline
 )
 {
-    private const int RecordsMax = 10_000;
-    private const int SetBytesMax = 32 << 20;
     private const int ChangedBytesMax = 32 << 20;
-    private const int SpareRecords = 1500; // for the expired fields and leftovers that a plan adds
-    private const int SpareBytesPerRecord = 2200; // for its header and packed elements
     private const long BytesOfRecord = 4000; // for timeouts: a slow node takes as long for a record as for so many bytes
 
     private static readonly WriteOptions Options = new() { OmitsContext = true };
@@ -47,7 +43,7 @@ internal sealed class JobChanges(
 
     private static readonly WriteOutcome.NotDone TooLarge = new(
         NotDoneReason.TooLarge,
-        $"A transaction or script may store {SetBytesMax >> 20} MiB, including overhead; nothing was done. Split it."
+        $"A transaction or script may store {WriteSetLimits.BytesMax >> 20} MiB, including overhead; nothing was done. Split it."
     );
 
     private static readonly Reply Undone = Errors.Of(
@@ -66,7 +62,7 @@ internal sealed class JobChanges(
     private int _stored; // the number of the plan's writes before that set
 
     /// <summary>True if so much has changed that further jobs have to wait for the next round.</summary>
-    public bool IsFull => Keys.Journal.Count >= RecordsMax / 4 || Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax;
+    public bool IsFull => Keys.Journal.Count >= WriteSetLimits.RecordsMax / 4 || Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax;
 
     private LeaderParts Parts => authority.Parts;
 
@@ -184,19 +180,6 @@ internal sealed class JobChanges(
 
     private static bool IsChangedOnWeakRead(OpenKey key) => key is StoredKey { Changes: > 0, Certainty: < Certainty.Strict };
 
-    // Returns the number of writes from an index on that fit into one set.
-    private static int CountOfSet(List<PlannedWrite> all, int first, out long bytes)
-    {
-        var count = 0;
-        for (bytes = 0; first + count < all.Count && count < RecordsMax && bytes < SetBytesMax; count++)
-        {
-            var (key, write) = all[first + count];
-            bytes += key.Length + (write.Value?.Bytes.Length ?? 0) + (write.Packed?.Size ?? 0);
-        }
-
-        return count;
-    }
-
     // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
     private bool TryKeepInOneSet(Job job, int before)
     {
@@ -208,8 +191,7 @@ internal sealed class JobChanges(
         var earlier = _indivisible.GetValueOrDefault();
         var added = AllOrNothing.SizeOf(Keys.Journal, _indivisible is null ? 0 : before);
         var (records, bytes) = (earlier.Records + added.Records, earlier.Bytes + added.Bytes);
-        var planned = records + SpareRecords;
-        if (before > 0 && (planned > RecordsMax || bytes + (planned * SpareBytesPerRecord) > SetBytesMax))
+        if (before > 0 && !WriteSetLimits.SurelyFit(records, bytes))
         {
             return false;
         }
@@ -267,12 +249,12 @@ internal sealed class JobChanges(
         if (_plan.Leftovers is { } removals)
         {
             _leftovers = new Leftovers(removals.GetEnumerator());
-            _plan.Writes.AddRange(_leftovers.Take(RecordsMax - _plan.Writes.Count));
+            _plan.Writes.AddRange(_leftovers.Take(WriteSetLimits.RecordsMax - _plan.Writes.Count));
         }
 
         var isKnown = _plan.KnownRecords();
         commit.AnnounceAfterwards(_plan.Events, _plan.Messages);
-        var isOneSet = CountOfSet(_plan.Writes, 0, out _) == _plan.Writes.Count;
+        var isOneSet = WriteSetLimits.CountFitting(_plan.Writes, 0, out _) == _plan.Writes.Count;
         if (!isOneSet && _indivisible is not null)
         {
             return Ending.Decided(TooLarge);
@@ -334,7 +316,7 @@ internal sealed class JobChanges(
     private WriteSet NextSet(Predicate<Key>? isKnown, int receipts)
     {
         var all = _plan!.Writes;
-        var count = receipts + CountOfSet(all, _stored + receipts, out var bytes);
+        var count = receipts + WriteSetLimits.CountFitting(all, _stored + receipts, out var bytes);
         var (places, writes) = (new StoreKey[count], new ClientWrite[count]);
         for (var index = 0; index < count; index++)
         {
