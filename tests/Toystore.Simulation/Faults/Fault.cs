@@ -102,6 +102,27 @@ internal enum FaultKind
 
     /// <summary>Many requests to vote or to store are late, on all links. Reads and replies overtake them.</summary>
     LateStores,
+
+    /// <summary>Nothing gets from a node's region to any other, or back.</summary>
+    IsolateRegion,
+
+    /// <summary>Nothing gets from one region to another, or back. A third region reaches both.</summary>
+    CutRegions,
+
+    /// <summary>Nothing gets from one region to another; the other way works.</summary>
+    CutRegionsOneWay,
+
+    /// <summary>All connections between two regions break, and new ones are refused.</summary>
+    RefuseRegions,
+
+    /// <summary>The links between two regions are slow, and hardly anything fits on them.</summary>
+    ClogRegions,
+
+    /// <summary>All nodes of a region are killed or lose power at the same moment, and are started again later.</summary>
+    KillRegion,
+
+    /// <summary>All nodes of a region are killed, and come back with empty disks.</summary>
+    WipeRegion,
 }
 
 /// <summary>One thing that goes wrong, and for how long. Each stands for itself, so that a schedule may leave any of them out.</summary>
@@ -127,6 +148,10 @@ internal sealed record Fault(int Number, TimeSpan At, TimeSpan Lasts, FaultKind 
                 or FaultKind.ReorderingLink
                 or FaultKind.Clog;
 
+    /// <summary>True if it hits the links between the regions of its two nodes.</summary>
+    public bool IsBetweenRegions =>
+        Kind is FaultKind.CutRegions or FaultKind.CutRegionsOneWay or FaultKind.RefuseRegions or FaultKind.ClogRegions;
+
     /// <summary>Whether it makes a disk worse as long as it lasts.</summary>
     public bool IsOfDisk =>
         Kind
@@ -141,7 +166,7 @@ internal sealed record Fault(int Number, TimeSpan At, TimeSpan Lasts, FaultKind 
     public override string ToString()
     {
         var where =
-            IsOfLink ? $"n{Node + 1} -> n{Other + 1}"
+            IsOfLink || IsBetweenRegions ? $"n{Node + 1} -> n{Other + 1}"
             : Kind is FaultKind.Partition or FaultKind.KillSome ? $"side {Other:b}"
             : Kind is FaultKind.Bridge ? $"side {Other:b} but for n{Node + 1}"
             : Kind is FaultKind.LateStores ? "everywhere"

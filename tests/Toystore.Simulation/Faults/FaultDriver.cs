@@ -19,6 +19,7 @@ internal sealed class FaultDriver
     private readonly Chance _chance;
     private readonly List<Fault> _active = [];
     private readonly List<Task> _underway = [];
+    private Fault? _partition;
     private bool _isOver;
 
     public FaultDriver(World world)
@@ -45,10 +46,10 @@ internal sealed class FaultDriver
         }
     }
 
-    /// <summary>Cuts the nodes of a mask off from the others for as long as some work takes.</summary>
+    /// <summary>Cuts the nodes of a mask off from the others for as long as some work takes, even if all other faults end.</summary>
     public async Task PartitionAsync(int side, Func<Task> work)
     {
-        var fault = new Fault(0, default, default, FaultKind.Partition, 0, side, 1);
+        var fault = _partition = new Fault(0, default, default, FaultKind.Partition, 0, side, 1);
         _world.BeginTrouble();
         _active.Add(fault);
         Refresh();
@@ -62,7 +63,7 @@ internal sealed class FaultDriver
     public async Task EndAsync()
     {
         _isOver = true;
-        _active.Clear();
+        _active.RemoveAll(fault => fault != _partition);
         Refresh();
         _world.Trace.Note("world", "everything is mended");
         await Task.WhenAll(_underway);
@@ -86,7 +87,15 @@ internal sealed class FaultDriver
         Begun++;
         _world.Trace.Note("fault", fault.ToString());
         var node = _world.Nodes[fault.Node];
-        var parts = fault.IsOfLink || fault.Kind is FaultKind.Isolate or FaultKind.Partition or FaultKind.KilledAlone or FaultKind.Bridge;
+        var parts =
+            fault.IsOfLink
+            || fault.IsBetweenRegions
+            || fault.Kind
+                is FaultKind.IsolateRegion
+                    or FaultKind.Isolate
+                    or FaultKind.Partition
+                    or FaultKind.KilledAlone
+                    or FaultKind.Bridge;
         if (parts)
         {
             _world.BeginTrouble();
@@ -140,6 +149,17 @@ internal sealed class FaultDriver
                 most.ForEach(each => each.Kill(powerLoss: fault.Severity < 0.5));
                 await Task.WhenAll(most.Select(each => StayDownAsync(each, fault)));
                 break;
+            case FaultKind.KillRegion or FaultKind.WipeRegion:
+                await KillRegionAsync(fault);
+                break;
+            case FaultKind.RefuseRegions:
+                foreach (var wire in _world.WiresBetween(_world.Regions!.RegionOf(fault.Node), _world.Regions.RegionOf(fault.Other)))
+                {
+                    _world.Network.Break(wire.From, wire.To);
+                }
+
+                await LastAsActiveAsync(fault, static () => { });
+                break;
             case FaultKind.Stop:
                 node.Hold();
                 await node.StopAsync();
@@ -191,6 +211,19 @@ internal sealed class FaultDriver
             node.Kill(powerLoss: false);
             await node.StartAsync();
         }
+    }
+
+    private Task KillRegionAsync(Fault fault)
+    {
+        var nodes = _world.Nodes.FindAll(node => _world.AreNear(node.Index, fault.Node));
+        nodes.ForEach(node => node.Kill(powerLoss: fault.Severity < 0.5 && _world.Durability == WriteDurability.Fsync));
+        if (fault.Kind == FaultKind.WipeRegion)
+        {
+            _world.Oracles.History.NoteDelivered();
+            nodes.ForEach(static node => node.Wipe());
+        }
+
+        return Task.WhenAll(nodes.Select(node => StayDownAsync(node, fault)));
     }
 
     private StoreArea AreaDamagedBy(Fault fault) =>
@@ -318,28 +351,36 @@ internal sealed class FaultDriver
         var here = _active.Where(fault => Concerns(fault, from.Index, to.Index)).ToList();
         double Worst(FaultKind kind) => here.Where(fault => fault.Kind == kind).Select(fault => fault.Severity).DefaultIfEmpty(0).Max();
         var slowness = 1 + (50 * Worst(FaultKind.SlowLink));
-        wire.DelayMin = _world.Shape.WireDelay * slowness / 2;
+        wire.DelayMin = (_world.Shape.WireDelay * slowness / 2) + (10 * Worst(FaultKind.ClogRegions) * wire.Distance);
         wire.DelayMean = _world.Shape.WireDelay * slowness / 2;
-        wire.Hiccups = 0.02;
+        wire.Hiccups = _world.Regions is { AreHealthyWithin: true } && _world.AreNear(from.Index, to.Index) ? 0 : 0.02;
         wire.Pieces = 0.05;
         wire.Loss = 0.5 * Worst(FaultKind.LossyLink);
         wire.Duplication = 0.5 * Worst(FaultKind.DuplicatingLink);
         wire.Reordering = 0.5 * Worst(FaultKind.ReorderingLink);
         wire.LateStores = here.Exists(fault => fault.Kind == FaultKind.LateRefusal) ? 0.9 : Worst(FaultKind.LateStores);
         wire.StragglerMean = _world.Shape.StragglerMean;
-        var clog = Worst(FaultKind.Clog);
+        var clog = Math.Max(Worst(FaultKind.Clog), Worst(FaultKind.ClogRegions));
         wire.BytesInFlightMax = clog > 0 ? 256 + (int)(4096 * clog) : 256 * 1024;
         wire.BytesPerSecond = clog > 0 ? 4096 + (200_000 * clog) : double.PositiveInfinity;
         wire.SlowWrites = clog > 0 ? 0.5 : 0;
-        var refusal = here.FirstOrDefault(fault => fault.Kind == FaultKind.Refuse);
+        var refusal = here.FirstOrDefault(fault => fault.Kind is FaultKind.Refuse or FaultKind.RefuseRegions);
         wire.Refuses = refusal is { Severity: < 0.5 };
         wire.Swallows = refusal is { Severity: >= 0.5 };
         wire.IsCut = here.Any(fault =>
-            fault.Kind is FaultKind.CutOneWay or FaultKind.Isolate or FaultKind.Partition or FaultKind.KilledAlone or FaultKind.Bridge
+            fault.Kind
+                is FaultKind.CutOneWay
+                    or FaultKind.Isolate
+                    or FaultKind.Partition
+                    or FaultKind.KilledAlone
+                    or FaultKind.Bridge
+                    or FaultKind.IsolateRegion
+                    or FaultKind.CutRegions
+                    or FaultKind.CutRegionsOneWay
         );
     }
 
-    private static bool Concerns(Fault fault, int from, int to) =>
+    private bool Concerns(Fault fault, int from, int to) =>
         fault.Kind switch
         {
             FaultKind.CutOneWay or FaultKind.Refuse => fault.Node == from && fault.Other == to,
@@ -348,6 +389,11 @@ internal sealed class FaultDriver
             FaultKind.LateRefusal => fault.Node == from,
             FaultKind.Partition => ((fault.Other >> from) & 1) != ((fault.Other >> to) & 1),
             FaultKind.Bridge => fault.Node != from && fault.Node != to && ((fault.Other >> from) & 1) != ((fault.Other >> to) & 1),
+            FaultKind.IsolateRegion => _world.AreNear(fault.Node, from) != _world.AreNear(fault.Node, to),
+            FaultKind.CutRegionsOneWay => LeadsAlong(fault, from, to),
+            _ when fault.IsBetweenRegions => LeadsAlong(fault, from, to) || LeadsAlong(fault, to, from),
             _ => fault.IsOfLink && ((fault.Node == from && fault.Other == to) || (fault.Node == to && fault.Other == from)),
         };
+
+    private bool LeadsAlong(Fault fault, int one, int other) => _world.AreNear(fault.Node, one) && _world.AreNear(fault.Other, other);
 }

@@ -33,7 +33,7 @@ internal static class FaultSchedule
         for (var at = chance.Exponential(shape.FaultPause); at < shape.Duration; at += chance.Exponential(shape.FaultPause))
         {
             var kind = chance.Pick(shape.FaultKinds);
-            var isLoss = kind is FaultKind.Wipe or FaultKind.RollBack or FaultKind.RollBackToCleanStop;
+            var isLoss = kind is FaultKind.Wipe or FaultKind.WipeRegion or FaultKind.RollBack or FaultKind.RollBackToCleanStop;
             if (isLoss && (hasLostDisk || at < shape.LossFrom))
             {
                 continue;
@@ -55,6 +55,11 @@ internal static class FaultSchedule
                     chance.NextDouble()
                 )
             );
+            if (faults[^1].IsBetweenRegions && shape.Regions is { } regions)
+            {
+                var distant = Enumerable.Range(0, machines).Except(regions.NodesIn(regions.RegionOf(node))).ToList();
+                faults[^1] = faults[^1] with { Other = chance.Pick(distant) };
+            }
         }
 
         if (shape.FaultReach != FaultReach.Anywhere)

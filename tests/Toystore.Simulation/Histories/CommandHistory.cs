@@ -280,12 +280,12 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         var isOneBatch = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
         var until = isOneBatch ? own[0].Batch[^1].Moment : long.MaxValue;
         var holders = history
-            .Ledger.OwnersOf(command.Key)
+            .Ledger.OwnersOf(command.Key, Group.Voters)
             .Count(owner =>
                 written.TrueForAll(version =>
                     version.Moment > until || history.Ledger.Visible(owner, version.Record).StateOf(version.Dot) != DotState.Unheard
                 )
             );
-        return holders >= QuorumsOf(command.Key).Strict.Writes && cluster.Ring.Topology.StageOf(slot) == MoveStage.Settled ? holders : 0;
+        return holders >= QuorumsOf(command.Key).Strict.Writes && cluster.Ring.Voters.StageOf(slot) == MoveStage.Settled ? holders : 0;
     }
 }

@@ -1,3 +1,5 @@
+using Toystore.Core.Placement;
+
 namespace Toystore.Simulation.Histories;
 
 /// <summary>How a disk came to hold less than it did, without any fault of the node.</summary>
@@ -19,5 +21,10 @@ internal enum DiskLoss
     Garbled,
 }
 
-/// <summary>A disk's loss of a write.</summary>
-internal readonly record struct Loss(long Moment, int Node, DiskLoss How);
+/// <summary>A disk's loss of a write, with the owners at that moment.</summary>
+internal readonly record struct Loss(long Moment, int Node, DiskLoss How, Ring Ring)
+{
+    /// <summary>True if the node owned a slot only outside a group, so that the group's quorums did not count on it.</summary>
+    public bool IsOutside(Group group, Slot slot) =>
+        Ring.IsOwner(slot, DotLedger.IdOf(Node)) && !group.In(Ring).IsOwner(slot, DotLedger.IdOf(Node));
+}

@@ -17,7 +17,7 @@ namespace Toystore.Simulation.Histories;
 /// until it is refilled. One such loss therefore excuses nothing if W owners held the write when the client was answered; a loss before
 /// that moment can be refilled without the write (docs/decisions/0007). A rollback is not always detected, nor at once
 /// (docs/protocols/floors.md, rule 20). A record that was written over an unreadable one is flagged as incomplete, and is treated as
-/// corrupt.
+/// corrupt. With regions, only losses in the group of the holders count, and those of one region are as one loss while a holder is left.
 /// </remarks>
 internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> tick)
 {
@@ -95,10 +95,13 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     public bool IsUnknowing(int node, Key key) => _unknowing.Contains((node, key));
 
     /// <summary>The owners of a key, as indexes of nodes.</summary>
-    public IEnumerable<int> OwnersOf(Key key)
+    public IEnumerable<int> OwnersOf(Key key) => OwnersOf(key, Group.All);
+
+    /// <summary>The owners of a key in one group, as indexes of nodes.</summary>
+    public IEnumerable<int> OwnersOf(Key key, Group group)
     {
         var owners = new List<int>();
-        foreach (var owner in cluster.Ring.Owners(Slot.Of(key)))
+        foreach (var owner in group.In(cluster.Ring).Owners(Slot.Of(key)))
         {
             owners.Add(IndexOf(owner));
         }
@@ -110,7 +113,8 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     /// Returns the nodes that may have stored a write as owners. If slots move, that is every node, since the sender may have used another
     /// topology.
     /// </summary>
-    public IEnumerable<int> HoldersOf(Key key) => cluster.Chronicle is null ? OwnersOf(key) : Enumerable.Range(0, cluster.Nodes);
+    public IEnumerable<int> HoldersOf(Key key, Group group) =>
+        cluster.Chronicle is null ? OwnersOf(key, group) : Enumerable.Range(0, cluster.Nodes);
 
     /// <summary>The name of a node.</summary>
     public static NodeId IdOf(int node) => new((ulong)node + 1);
@@ -319,7 +323,11 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         {
             foreach (var loss in LossesOf(dot))
             {
-                if (loss.Moment > fact.Since && !(fact.IsDurable && loss.How == DiskLoss.PowerCut))
+                if (
+                    loss.Moment > fact.Since
+                    && !(fact.IsDurable && loss.How == DiskLoss.PowerCut)
+                    && !loss.IsOutside(fact.Group, Slot.Of(key))
+                )
                 {
                     nodes |= 1u << loss.Node;
                     saysSoOfAll &= loss.How != DiskLoss.RolledBack && loss.Moment > fact.Known;
@@ -328,8 +336,8 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         }
 
         var count = BitOperations.PopCount(nodes);
-        var writes = cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Writes;
-        return count == 1 && writes > 1 && saysSoOfAll && saysSo && fact.Copies >= writes ? 0 : count;
+        var writes = fact.Group == Group.All ? fact.Copies : cluster.Ring.OfRegion(fact.Group.Region).QuorumsOf(Slot.Of(key)).Writes;
+        return (count == 1 || AreInOneRegion(nodes)) && writes > count && saysSoOfAll && saysSo && fact.Copies >= writes ? 0 : count;
     }
 
     /// <summary>What disks lost of a dot.</summary>
@@ -366,6 +374,11 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
             .Select(each => string.Create(CultureInfo.InvariantCulture, $"n{each.Holder + 1:x} keeps it for n{each.Owner + 1:x}"));
         return "Now " + string.Join("; ", places.Concat(kept)) + ".";
     }
+
+    private bool AreInOneRegion(uint nodes) =>
+        nodes != 0
+        && cluster.Regions is { } regions
+        && Enumerable.Range(0, cluster.Nodes).Where(node => ((nodes >> node) & 1) != 0).DistinctBy(regions.RegionOf).Count() == 1;
 
     private void NoteFloors(int node, StoreKey place)
     {
@@ -409,7 +422,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
                 _losses.Add(dot, losses = []);
             }
 
-            losses.Add(new Loss(moment, node, how));
+            losses.Add(new Loss(moment, node, how, cluster.Ring));
             hasLost = true;
         }
 
@@ -428,7 +441,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
                     _hintLosses.Add(dot, losses = []);
                 }
 
-                losses.Add(new Loss(moment, node, how));
+                losses.Add(new Loss(moment, node, how, cluster.Ring));
             }
         }
     }

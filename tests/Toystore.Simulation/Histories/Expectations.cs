@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Simulation.Histories;
@@ -22,10 +23,13 @@ namespace Toystore.Simulation.Histories;
 /// dot.
 /// </para>
 /// </remarks>
-internal sealed class Expectations(History history, DotLedger ledger, Clocks clocks)
+internal sealed class Expectations(History history, DotLedger ledger, Clocks clocks, Group group = default)
 {
     /// <summary>True for the reads of a backup. They ask stand-ins too, and meet every write that W members have.</summary>
     public bool AsksAllMembers { get; init; }
+
+    /// <summary>Returns the model for the requests that another group serves.</summary>
+    public Expectations In(Group other) => other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers };
 
     /// <summary>
     /// The fact that makes a read by <paramref name="r"/> owners that begins at <paramref name="begin"/> know of a write; null if there is
@@ -158,22 +162,39 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
         return last;
     }
 
+    // Quorums of different groups need not overlap.
+    private bool Meet(KeyHistory key, Fact fact, int lost, int r)
+    {
+        if (group == Group.All)
+        {
+            return history.IsElastic ? fact.IsWhole && lost == 0 : fact.Copies > lost;
+        }
+
+        if (group == Group.Unknown)
+        {
+            return false;
+        }
+
+        var quorums = history.Groups.QuorumsOf(key.Key, group);
+        return fact.Group == Group.All ? lost == 0 && r >= quorums.Reads : fact.Group == group && Meet(quorums, fact, lost, r);
+    }
+
     // True if a read overlaps with the holders: together they exceed the number of owners. Moves preserve only whole quorums, and only
     // while no disk loss goes undetected.
-    private bool Meet(KeyHistory key, Fact fact, int lost, int r) =>
-        AsksAllMembers ? MeetAnywhere(key, fact, lost)
-        : history.IsElastic
-            ? fact.IsWhole && lost == 0 && r >= key.Quorums.Reads && key.Quorums.Reads + key.Quorums.Writes > key.Quorums.Copies
-        : fact.Copies - lost + r > key.Quorums.Copies;
+    private bool Meet(Quorums quorums, Fact fact, int lost, int r) =>
+        AsksAllMembers ? MeetAnywhere(quorums, fact, lost)
+        : history.IsElastic ? fact.IsWhole && lost == 0 && r >= quorums.Reads && quorums.Reads + quorums.Writes > quorums.Copies
+        : fact.Copies - lost + r > quorums.Copies;
 
     // A stand-in does not say what it has lost, and an owner is not given back what only stand-ins have beside it.
-    private bool MeetAnywhere(KeyHistory key, Fact fact, int lost) =>
+    private bool MeetAnywhere(Quorums quorums, Fact fact, int lost) =>
         fact.By is WriteOp { Outcome: WriteOutcome.Done { StandIns: > 0 } done } write
-            ? done.Copies >= key.Quorums.Writes
+            ? !write.MayHaveFallenBack
+                && done.Copies >= quorums.Writes
                 && lost == 0
                 && !write.Dots.Exists(dot => ledger.LossesOf(dot).Count + ledger.HintLossesOf(dot).Count > 0)
         : history.IsElastic ? fact.IsWhole && lost == 0
-        : fact.Copies - lost >= key.Quorums.Writes;
+        : fact.Copies - lost >= quorums.Writes;
 
     private void JudgeSiblings(KeyHistory key, ReadOp read)
     {

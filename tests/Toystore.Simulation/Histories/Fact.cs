@@ -13,4 +13,7 @@ internal sealed record Fact(int Copies, long Since, long Known, bool IsDurable, 
 {
     /// <summary>True if these owners were a write quorum. Moves preserve nothing less.</summary>
     public required bool IsWhole { get; init; }
+
+    /// <summary>The group that these owners belong to.</summary>
+    public Group Group { get; init; } = By.Group;
 }

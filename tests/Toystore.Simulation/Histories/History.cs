@@ -10,7 +10,7 @@ namespace Toystore.Simulation.Histories;
 /// <summary>
 /// What clients asked and were told, in order, and what reached the disks. Everything that happens is told to the oracles.
 /// </summary>
-internal sealed class History
+internal sealed partial class History
 {
     private const byte NameEnd = (byte)'|';
 
@@ -25,6 +25,7 @@ internal sealed class History
     {
         _cluster = cluster;
         Clocks = new Clocks(cluster);
+        Groups = new Groups(cluster);
         Ledger = new DotLedger(cluster, Tick)
         {
             Stored = Stored,
@@ -45,6 +46,9 @@ internal sealed class History
 
     public Clocks Clocks { get; }
 
+    public Groups Groups { get; }
+
+    /// <summary>The model for requests that the voters serve.</summary>
     public Expectations Expectations { get; }
 
     /// <summary>What was asked of collections.</summary>
@@ -108,7 +112,8 @@ internal sealed class History
     )
     {
         var here = Of(key);
-        var strict = options.Precondition is null ? 1 : here.Quorums.Strict.Writes;
+        var quorums = Groups.QuorumsOf(key, Groups.Of(key, node));
+        var strict = options.Precondition is null ? 1 : quorums.Strict.Writes;
         var write = new WriteOp(client, node, key, name)
         {
             Payload = payload is null ? (ReadOnlyMemory<byte>?)null : payload,
@@ -118,22 +123,22 @@ internal sealed class History
             ContentEncoding = contentEncoding,
             IsLastWrite = here.IsLastWrite,
             IsOfReplacedKey = here.Replaces,
-            Needed = Math.Max(options.W ?? here.Quorums.Writes, strict),
+            Needed = Math.Max(options.W ?? quorums.Writes, strict),
             Durability = options.Durability ?? _cluster.Durability,
             ClocksAtBegin = Clocks.Look(),
         };
         Begin(write);
         write.AttemptBegan = write.Begin;
+        write.Group = Groups.Of(key, write);
+        var expectations = Expectations.In(write.Group);
         if (write.SeesForItself && here.Replaces && options.Precondition is null)
         {
-            write.ToReplace = Expectations.MustShow(here, here.Quorums.Covering, write.Begin).Select(must => must.Value.Name).ToHashSet();
+            write.ToReplace = expectations.MustShow(here, quorums.Covering, write.Begin).Select(must => must.Value.Name).ToHashSet();
         }
-        else if (
-            write.SeesForItself && (options.Precondition is not null || options.Sloppy == false || _cluster.Nodes <= here.Quorums.Copies)
-        )
+        else if (write.SeesForItself && (options.Precondition is not null || options.Sloppy == false || _cluster.Nodes <= quorums.Copies))
         {
-            var asked = options.Precondition is null ? Math.Max(here.Quorums.Reads, write.Needed) : here.Quorums.Strict.Reads;
-            write.Replaces = Expectations.MustShow(here, asked, write.Begin).Select(must => must.Value.Name).ToHashSet();
+            var asked = options.Precondition is null ? Math.Max(quorums.Reads, write.Needed) : quorums.Strict.Reads;
+            write.Replaces = expectations.MustShow(here, asked, write.Begin).Select(must => must.Value.Name).ToHashSet();
         }
         else if (seen is not null)
         {
@@ -165,6 +170,8 @@ internal sealed class History
     {
         write.LooksAgain |= looksAgain;
         write.Node = node;
+        write.TopologyNumber = TopologyNumberAt(node);
+        Regroup(write);
         write.Attempts++;
         write.AttemptBegan = Tick();
         write.End = long.MaxValue;
@@ -182,6 +189,11 @@ internal sealed class History
         here.Pending.Remove(write);
         write.LatestClockAtEnd = Clocks.Latest;
         write.Outcome = outcome;
+        if (_cluster.Regions is not null)
+        {
+            EndInRegions(write);
+        }
+
         var isFirst = write.Attempts == 1;
         write.Told = outcome switch
         {
@@ -226,7 +238,7 @@ internal sealed class History
             write,
             new Fact(write.OwnersTold, write.AttemptBegan, write.End, done.Durability == WriteDurability.Fsync, floor, write)
             {
-                IsWhole = done.StandIns == 0 && write.OwnersTold >= here.Quorums.Writes,
+                IsWhole = done.StandIns == 0 && write.OwnersTold >= Groups.QuorumsOf(write.Key, write.Group).Writes,
             }
         );
         return ContextOf(write.Key, done.Context) is { } vector
@@ -246,7 +258,8 @@ internal sealed class History
     /// <summary>A client is about to read.</summary>
     public ReadOp BeginRead(int client, int node, Key key, ReadOptions options)
     {
-        var read = new ReadOp(client, node, key, options, options.R ?? Of(key).Quorums.Reads) { EarliestClock = Clocks.Look().Min() };
+        var needed = options.R ?? Groups.QuorumsOf(Of(key).Key, Groups.Of(key, node)).Reads;
+        var read = new ReadOp(client, node, key, options, needed) { EarliestClock = Clocks.Look().Min() };
         Begin(read);
         Tell(oracle => oracle.Began(read));
         return read;
@@ -257,12 +270,13 @@ internal sealed class History
     {
         End(read);
         read.Outcome = outcome;
+        read.Group = GroupOf(read);
         var token = Take(read, outcome);
         Reads = read.IsAnswered ? (Reads.Answered + 1, Reads.Failed) : (Reads.Answered, Reads.Failed + 1);
         Note(read, read.ToString());
         if (read.IsAnswered)
         {
-            Expectations.Judge(read);
+            Expectations.In(read.Group).Judge(read);
         }
 
         Tell(oracle => oracle.Ended(read));
@@ -279,7 +293,7 @@ internal sealed class History
     /// <summary>A client is about to list keys, from the first to the last.</summary>
     public ListOp BeginList(int client, int node, ListOptions options)
     {
-        var list = new ListOp(client, node, options.R ?? _cluster.Ring.Voters.QuorumsOf(default).Reads);
+        var list = new ListOp(client, node, options.R ?? _cluster.Ring.Voters.QuorumsOf(default).Reads, options.R is not null);
         Begin(list);
         Tell(oracle => oracle.Began(list));
         return list;
@@ -329,7 +343,8 @@ internal sealed class History
                             write
                         )
                         {
-                            IsWhole = done.Copies >= key.Quorums.Writes,
+                            IsWhole = write.MayHaveFallenBack || done.Copies >= Groups.QuorumsOf(key.Key, write.Group).Writes,
+                            Group = write.MayHaveFallenBack ? Group.Unknown : write.Group,
                         }
                     );
                 }
@@ -429,7 +444,7 @@ internal sealed class History
         }
 
         var key = Of(read.Key);
-        var quorums = key.Quorums;
+        var quorums = Groups.QuorumsOf(read.Key, read.Group);
         var copies = read.Needed + quorums.Writes > quorums.Copies ? Math.Min(read.Needed, quorums.Writes) : 1;
         foreach (var write in read.Shown)
         {
@@ -443,7 +458,7 @@ internal sealed class History
                 read.Shown.Select(write => write.Name).ToHashSet(),
                 new Fact(copies, read.Begin, read.End, false, default, read) { IsWhole = copies >= quorums.Writes }
             );
-            key.Absences.RemoveAll(older => older.Fact.Copies <= copies && context.Covers(older.Context));
+            key.Absences.RemoveAll(older => older.Fact.Group == read.Group && older.Fact.Copies <= copies && context.Covers(older.Context));
             key.Absences.Add(absence);
         }
     }
@@ -453,7 +468,8 @@ internal sealed class History
         foreach (var known in write.Facts)
         {
             if (
-                known.Copies >= fact.Copies
+                known.Group == fact.Group
+                && known.Copies >= fact.Copies
                 && (known.IsDurable || !fact.IsDurable)
                 && known.Floor.CompareTo(fact.Floor) >= 0
                 && LostSince(known) == 0
@@ -500,6 +516,7 @@ internal sealed class History
     public void Begin(Operation op)
     {
         op.Begin = Tick();
+        op.TopologyNumber = TopologyNumberAt(op.Node);
         op.BeganAt = op.SentAt = TimeSpan.FromTicks(_cluster.Loop.Now);
     }
 

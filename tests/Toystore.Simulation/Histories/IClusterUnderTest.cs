@@ -36,6 +36,9 @@ internal interface IClusterUnderTest
     /// </summary>
     Chronicle? Chronicle => null;
 
+    /// <inheritdoc cref="Shape.Regions"/>
+    RegionPlan? Regions => null;
+
     /// <summary>What clients do to collections; null if there are none.</summary>
     CollectionPlan? Collections => null;
 

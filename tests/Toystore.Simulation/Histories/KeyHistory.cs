@@ -10,7 +10,7 @@ internal sealed class KeyHistory(Key key, Func<Quorums> quorums, ConflictPolicy 
 {
     public Key Key => key;
 
-    /// <summary>How many copies it has, and how many owners answer unless a request says otherwise.</summary>
+    /// <summary>How many copies it has, and how many owners answer unless a request says otherwise. With regions, of the voters.</summary>
     public Quorums Quorums => quorums();
 
     /// <summary>True if its last write wins; otherwise concurrent values stand side by side.</summary>

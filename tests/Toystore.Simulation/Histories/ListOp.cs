@@ -4,10 +4,10 @@ using Toystore.Core;
 namespace Toystore.Simulation.Histories;
 
 /// <summary>A listing of keys, all its pages together.</summary>
-internal sealed class ListOp(int client, int node, int needed) : Operation(client, node, default)
+internal sealed class ListOp(int client, int node, int needed, bool hasOwnQuorum) : Operation(client, node, default)
 {
-    /// <summary>Owners of each slot that had to answer.</summary>
-    public int Needed => needed;
+    /// <summary>Owners of each slot that had to answer; null for R of the group that serves a key.</summary>
+    public int? Needed => hasOwnQuorum ? needed : null;
 
     /// <summary>The keys; null if some page was not to be had.</summary>
     public IReadOnlyList<Key>? Keys { get; set; }

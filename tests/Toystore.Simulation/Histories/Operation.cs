@@ -20,6 +20,12 @@ internal abstract class Operation(int client, int node, Key key)
 
     public Key Key => key;
 
+    /// <summary>The owners that served its last attempt. Only plain reads and writes set it.</summary>
+    public Group Group { get; set; }
+
+    /// <summary>The number of the topology that its node had when it was sent last.</summary>
+    public ulong TopologyNumber { get; set; }
+
     /// <summary>When it began.</summary>
     public long Begin { get; set; }
 

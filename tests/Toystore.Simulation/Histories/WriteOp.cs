@@ -50,7 +50,10 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     public bool IsOfReplacedKey { get; init; }
 
     /// <summary>Owners that have to hold it.</summary>
-    public int Needed { get; init; }
+    public int Needed { get; set; }
+
+    /// <summary>True if its region may have acknowledged it in the place of the voters (regions.md, rule 3).</summary>
+    public bool MayHaveFallenBack { get; set; }
 
     /// <summary>When an owner may say that it does.</summary>
     public WriteDurability Durability { get; init; }

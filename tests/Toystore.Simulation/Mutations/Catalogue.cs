@@ -39,6 +39,7 @@ internal static class Catalogue
             PipelineMutations.All,
             WatchMutations.All,
             ClockMutations.All,
+            RegionLayoutMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

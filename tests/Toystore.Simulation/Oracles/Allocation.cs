@@ -23,22 +23,18 @@ internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
             Report($"Topology {next.Epoch} lies on a disk, and the one before it never did: {last.Epoch} was the last.");
         }
 
+        var keepsPrefixes = last.Regions.LocalPrefixes.SequenceEqual(next.Regions.LocalPrefixes); // regions.md, rule 13
         for (var index = 0; index < Slot.Count; index++)
         {
             var slot = new Slot((ushort)index);
-            var old = before.Placement(slot);
-            var now = after.Placement(slot);
-            var isSame = old.Stage == now.Stage && old.Old.SequenceEqual(now.Old) && old.New.SequenceEqual(now.New);
+            var keepsOwners = CheckStep(slot, before, after);
+            var keepsVoters = next.Regions.IsEmpty || CheckStep(slot, before.Voters, after.Voters);
+            var isSame = keepsOwners && keepsVoters && keepsPrefixes;
             if (next.SinceOf(slot) != (isSame ? last.SinceOf(slot) : next.Epoch.Number))
             {
                 Report(
                     $"{slot} {(isSame ? "has not changed" : "has changed")} with topology {next.Epoch}, and that says that it last did with {next.SinceOf(slot)}."
                 );
-            }
-
-            if (!isSame && !Follows(old, now))
-            {
-                Report($"{slot} goes from {Describe(old)} to {Describe(now)} with topology {next.Epoch}.");
             }
         }
     }
@@ -51,7 +47,30 @@ internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
             return;
         }
 
-        foreach (var (member, share) in now.Members.ToArray().Zip(Allocator.Shares(now.Members.ToArray(), now.Quorums.Copies)))
+        foreach (var region in now.Members.ToArray().GroupBy(static member => member.Region))
+        {
+            CheckShares([.. region], now.Regions.Find(region.Key)?.Copies ?? now.Quorums.Copies);
+            CheckZones([.. region]);
+        }
+    }
+
+    // Returns true if the slot is the same in both rings.
+    private bool CheckStep(Slot slot, Ring before, Ring after)
+    {
+        var old = before.Placement(slot);
+        var now = after.Placement(slot);
+        var isSame = old.Stage == now.Stage && old.Old.SequenceEqual(now.Old) && old.New.SequenceEqual(now.New);
+        if (!isSame && !Follows(old, now))
+        {
+            Report($"{slot} goes from {Describe(old)} to {Describe(now)} with topology {after.Topology.Epoch}.");
+        }
+
+        return isSame;
+    }
+
+    private void CheckShares(Member[] members, int copies)
+    {
+        foreach (var (member, share) in members.Zip(Allocator.Shares(members, copies)))
         {
             var load = cluster.Ring.SlotsOf(member.Id).Length;
             if (load > (share * Slack) + 1)
@@ -59,14 +78,11 @@ internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
                 Report(string.Create(CultureInfo.InvariantCulture, $"{member.Id} has {load} copies in the end, and its share is {share}."));
             }
         }
-
-        CheckZones(now);
     }
 
     // Every zone has a copy before any has two, two before any has three, and so on, unless it has no more members.
-    private void CheckZones(Topology now)
+    private void CheckZones(Member[] members)
     {
-        var members = now.Members.ToArray();
         for (var index = 0; index < Slot.Count; index++)
         {
             var owners = cluster.Ring.Owners(new Slot((ushort)index)).ToArray();

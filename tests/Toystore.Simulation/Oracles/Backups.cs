@@ -85,6 +85,7 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
 
     private void JudgeValues(BackupBegin begin, KeyHistory key, IEnumerable<BackupEntry> entries, bool isWhole)
     {
+        var group = history.Groups.Of(key.Key, cluster.Backups?.Near ?? 0);
         var read = new ReadOp(Operation.LastReader, 0, key.Key, new ReadOptions(), key.Quorums.Covering) { Begin = begin.Moment };
         var values = entries.SelectMany(static entry => entry.Versions).OfType<Value>().ToList();
         values.ForEach(value => history.Show(read, value));
@@ -104,7 +105,7 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
 
         if (isWhole)
         {
-            _expectations.Judge(read);
+            _expectations.In(group).Judge(read);
         }
 
         foreach (var (kind, value, _, by) in read.Findings)

@@ -34,9 +34,10 @@ internal sealed class CartsKeepItems(IClusterUnderTest cluster) : IOracle
     {
         // Stand-ins may still be delivering items.
         var until = cluster.Loop.Now + Convergence.Bound.Ticks;
-        foreach (var (cart, items) in _carts)
+        var readers = Enumerable.Range(0, cluster.Nodes).DistinctBy(node => cluster.Regions?.RegionOf(node));
+        foreach (var (node, (cart, items)) in readers.SelectMany(node => _carts.Select(cart => (node, cart))))
         {
-            while (await ProblemAsync(cart, items) is var (kind, text))
+            while (await ProblemAsync(node, cart, items) is var (kind, text))
             {
                 if (cluster.Loop.Now >= until)
                 {
@@ -49,15 +50,15 @@ internal sealed class CartsKeepItems(IClusterUnderTest cluster) : IOracle
         }
     }
 
-    private async Task<(FailureKind Kind, string Text)?> ProblemAsync(Key cart, Dictionary<string, Told> items)
+    private async Task<(FailureKind Kind, string Text)?> ProblemAsync(int node, Key cart, Dictionary<string, Told> items)
     {
         var options = new ReadOptions
         {
-            R = cluster.Ring.Voters.QuorumsOf(Slot.Of(cart)).Copies,
+            R = Math.Min(cluster.Ring.Topology.Quorums.Copies, cluster.Ring.Voters.QuorumsOf(Slot.Of(cart)).Copies),
             Sloppy = false,
             Timeout = TimeSpan.FromSeconds(5),
         };
-        var outcome = await cluster.AskAsync<ReadOutcome?>(0, async store => await store.GetAsync(cart, options), null);
+        var outcome = await cluster.AskAsync<ReadOutcome?>(node, async store => await store.GetAsync(cart, options), null);
         if (outcome is not (ReadOutcome.Found or ReadOutcome.NotFound))
         {
             return (FailureKind.Convergence, $"cannot be read: {outcome}");

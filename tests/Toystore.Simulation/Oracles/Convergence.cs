@@ -54,15 +54,21 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
 
     private async Task<string?> ProblemAsync(KeyHistory key)
     {
+        // Once all regions agree, each must show the writes of all others.
+        var regionsAgree = cluster.Regions is not null && Difference(key.Key) is null;
         foreach (var owner in history.Ledger.OwnersOf(key.Key))
         {
             var options = new ReadOptions
             {
-                R = key.Quorums.Copies,
+                R = Math.Min(
+                    cluster.Ring.Topology.Quorums.Copies,
+                    history.Groups.QuorumsOf(key.Key, history.Groups.Of(key.Key, owner)).Copies
+                ),
                 Sloppy = false,
                 Timeout = Patience,
             };
             var read = history.BeginRead(Operation.LastReader, owner, key.Key, options);
+            read.Group = regionsAgree ? Group.All : read.Group;
             history.End(read, await cluster.AskAsync<ReadOutcome?>(owner, async store => await store.GetAsync(key.Key, options), null));
             if (!read.IsAnswered)
             {
@@ -70,7 +76,7 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
             }
         }
 
-        return Difference(key.Key);
+        return Difference(key.Key) ?? (cluster.Regions is null || regionsAgree ? null : "they differed before the last reads.");
     }
 
     private string? Difference(Key key)

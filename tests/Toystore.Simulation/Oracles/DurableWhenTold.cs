@@ -26,7 +26,11 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
         var best = 0;
         foreach (var dot in DotsOf(write, done))
         {
-            best = Math.Max(best, CountHolders(write, dot, isDurable));
+            best = Math.Max(best, CountHolders(write, write.Group, dot, isDurable));
+            if (write.MayHaveFallenBack)
+            {
+                best = Math.Max(best, CountHolders(write, history.Groups.RegionOf(write.Node), dot, isDurable));
+            }
         }
 
         if (best < wanted)
@@ -62,11 +66,11 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
     private List<Dot> WithLater(WriteOp write, Dot dot) =>
         [dot, .. history.Ledger.DotsOf(write.Key).Where(later => later.Actor == dot.Actor && later.Time > dot.Time)];
 
-    private int CountHolders(WriteOp write, Dot dot, bool isDurable)
+    private int CountHolders(WriteOp write, Group group, Dot dot, bool isDurable)
     {
         var holders = 0;
         var missing = new List<int>();
-        var owners = history.Ledger.HoldersOf(write.Key).ToList();
+        var owners = history.Ledger.HoldersOf(write.Key, group).ToList();
         foreach (var owner in owners)
         {
             var record = isDurable ? history.Ledger.Synced(owner, write.Key) : history.Ledger.Visible(owner, write.Key);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Simulation.Histories;
+using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 
@@ -45,6 +46,11 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
             return;
         }
 
+        if (cluster.Regions is { CutOff: not null } && MayHaveExpired(holder, owner, held))
+        {
+            return;
+        }
+
         if (history.IsElastic)
         {
             CheckThatOwnersHave(holder, owner, place, held);
@@ -68,6 +74,14 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
             }
         }
     }
+
+    // Hints for another region end with their age limit. Anti-entropy then has to deliver their writes.
+    private bool MayHaveExpired(int holder, int owner, Container held) =>
+        history.Groups.RegionOf(holder) != history.Groups.RegionOf(owner)
+        && held.Siblings.ToArray()
+            .All(sibling =>
+                cluster.WallClock(holder) - sibling.Dot.Time.Physical.ToDateTimeOffset() > LongCut.Day - (2 * cluster.ClockSkewMax)
+            );
 
     // The owner must have the hint's content. If it is a former owner, a write quorum of the current ones must have it, or hints for it.
     private void CheckThatOwnersHave(int holder, int owner, StoreKey place, Container held)

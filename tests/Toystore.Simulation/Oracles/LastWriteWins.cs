@@ -69,10 +69,12 @@ internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) 
     {
         if (
             read != later
+            && read.Group == later.Group
+            && later.Group != Group.Unknown
             && read is { Attempts: 1, Dots.Count: > 1 }
             && later is { Outcome: WriteOutcome.Done { StandIns: 0 }, Dots.Count: > 0 }
             && read.Highest.CompareTo(later.Highest) > 0
-            && read.Facts.Exists(fact => fact is { By: ReadOp, IsWhole: true } && fact.Known < later.Begin)
+            && read.Facts.Exists(fact => fact is { By: ReadOp, IsWhole: true } && fact.Group == later.Group && fact.Known < later.Begin)
             && !history.Expectations.IsClockToBlame(later, read.Highest)
         )
         {
@@ -93,7 +95,7 @@ internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) 
                 ? write.Needed - done.StandIns
                 : write.OwnersTold;
         if (
-            history.Expectations.LastWrite(history.Of(write.Key), told, write.Begin, isRead: false) is not { } last
+            history.Expectations.In(write.Group).LastWrite(history.Of(write.Key), told, write.Begin, isRead: false) is not { } last
             || last.Write == write
             || write.Highest.CompareTo(last.Proof.Floor) > 0
             || history.Expectations.IsClockToBlame(write, last.Proof.Floor)

@@ -39,14 +39,14 @@ internal sealed class Listings(IClusterUnderTest cluster, History history) : IOr
 
     private void CheckMissing(ListOp list, KeyHistory key)
     {
-        var needed = list.Needed;
+        var (expectations, needed) = QuorumOf(list, key);
         WriteOp? value = null;
         if (!key.IsLastWrite)
         {
-            value = history.Expectations.MustShow(key, needed, list.Begin).Select(must => must.Value).FirstOrDefault();
+            value = expectations.MustShow(key, needed, list.Begin).Select(must => must.Value).FirstOrDefault();
         }
         else if (
-            history.Expectations.LastWrite(key, needed, list.Begin, isRead: true) is { Write: { IsDelete: false } last }
+            expectations.LastWrite(key, needed, list.Begin, isRead: true) is { Write: { IsDelete: false } last }
             && !key.Writes.Exists(write => write.MayHaveHappened && (write.IsDelete || write.ExpiresAt is not null))
         )
         {
@@ -63,12 +63,13 @@ internal sealed class Listings(IClusterUnderTest cluster, History history) : IOr
 
     private bool CanShow(ListOp list, KeyHistory key)
     {
+        var (expectations, needed) = QuorumOf(list, key);
         foreach (var write in key.Writes)
         {
             if (
                 !write.IsDelete
                 && write.MayHaveHappened
-                && (key.IsLastWrite || history.Expectations.WhyGone(key, write, list.Needed, list.Begin) is null)
+                && (key.IsLastWrite || expectations.WhyGone(key, write, needed, list.Begin) is null)
             )
             {
                 return true;
@@ -76,6 +77,12 @@ internal sealed class Listings(IClusterUnderTest cluster, History history) : IOr
         }
 
         return false;
+    }
+
+    private (Expectations Expectations, int Needed) QuorumOf(ListOp list, KeyHistory key)
+    {
+        var group = history.Groups.Of(key.Key, list);
+        return (history.Expectations.In(group), list.Needed ?? history.Groups.QuorumsOf(key.Key, group).Reads);
     }
 
     private void Report(string text) => cluster.Violations.Add(FailureKind.Outcome, nameof(Listings), text);

@@ -34,6 +34,7 @@ internal sealed class OracleSet
             new Transfers(cluster, History),
             new Outcomes(cluster, History),
             new StaleReads(cluster),
+            new LocalRequests(cluster),
             new ConditionalWrites(cluster, History),
             new UniqueDots(cluster, History),
             new DurableWhenTold(cluster, History),
@@ -139,6 +140,7 @@ internal sealed class OracleSet
 
     private void Follow(Ring before, Ring after)
     {
+        History.Changed(before.Topology, after.Topology);
         foreach (var oracle in _oracles)
         {
             oracle.Changed(before, after);

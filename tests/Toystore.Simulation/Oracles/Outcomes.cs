@@ -68,6 +68,8 @@ internal sealed class Outcomes(IClusterUnderTest cluster, History history) : IOr
             case WriteOutcome.Done done when write.Durability == WriteDurability.Fsync && done.Durability != WriteDurability.Fsync:
                 Report($"A write was to be on the disk when it is done, and was reported as done with less: {write}.");
                 break;
+            case WriteOutcome.Invalid when write.Options.Precondition is not null && write.Group != Group.Voters:
+                break; // regions.md, rule 5
             case WriteOutcome.Invalid invalid when !(invalid.NeedsUpgrade && write.ContentEncoding is not null):
                 Report($"A write that makes sense was refused: {write}: {invalid.Problem}");
                 break;

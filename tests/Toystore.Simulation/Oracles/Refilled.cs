@@ -52,9 +52,7 @@ internal sealed class Refilled : IOracle
         {
             if (
                 write is not { Attempts: 1, Dots.Count: 1 }
-                || !write.Facts.Exists(fact =>
-                    fact.By == write && fact.Known < since && fact.Copies >= key.Quorums.Writes && !HasLost(write.Dots[0], fact, node)
-                )
+                || !write.Facts.Exists(fact => fact.By == write && fact.Known < since && MustHave(node, write, fact))
             )
             {
                 continue;
@@ -81,6 +79,15 @@ internal sealed class Refilled : IOracle
             }
         }
     }
+
+    // An owner merges from each of its groups, and from other regions if its own has lost everything (regions.md, rule 9).
+    private bool MustHave(int node, WriteOp write, Fact fact) =>
+        fact.Group == Group.All
+            ? _history.Ledger.Lost(write.Dots, fact, write.Key) == 0
+            : fact.Group != Group.Unknown
+                && _history.Ledger.OwnersOf(write.Key, fact.Group).Contains(node)
+                && fact.Copies >= _history.Groups.QuorumsOf(write.Key, fact.Group).Writes
+                && !HasLost(write.Dots[0], fact, node);
 
     private bool HasLost(Dot dot, Fact fact, int node) =>
         _history

@@ -60,7 +60,10 @@ internal sealed class Restores(IClusterUnderTest cluster, History history) : IOr
                 && !history.Expectations.MayBeReplacedFromBehind(key, hidden, below)
                 && (
                     (history.Clocks.LastSet == 0 && below.Time.Physical.ToDateTimeOffset() > excused)
-                    || history.Expectations.Proof(hidden, key.Quorums.Strict.Reads, restored.Begin) is not null
+                    || history
+                        .Expectations.In(restored.Group)
+                        .Proof(hidden, history.Groups.QuorumsOf(key.Key, restored.Group).Strict.Reads, restored.Begin)
+                        is not null
                 )
             )
             {
@@ -77,7 +80,16 @@ internal sealed class Restores(IClusterUnderTest cluster, History history) : IOr
     {
         var name = FormattableString.Invariant($"r{++_names}");
         var payload = History.Payload(name, value.Bytes.Length);
-        var write = history.BeginWrite(Client, 0, key, name, payload, new WriteOptions(), Nothing, value.ExpiresAt);
+        var write = history.BeginWrite(
+            Client,
+            cluster.Backups?.Near ?? 0,
+            key,
+            name,
+            payload,
+            new WriteOptions(),
+            Nothing,
+            value.ExpiresAt
+        );
         write.Attempts = int.MaxValue; // each try has a dot of its own
         history.End(write, null);
         return value with { Bytes = payload };

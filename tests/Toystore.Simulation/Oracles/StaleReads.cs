@@ -14,9 +14,11 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
         var problem = operation switch
         {
             not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
+            ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
             CommandOp { Kind: not CommandKind.Read } => "it is no plain read",
+            _ when MayHaveFallenBack(operation) => null,
             ReadOp { Outcome: ReadOutcome.NotFound } or CommandOp { Told: Told.Done, Shown.Count: 0, Number: 0 } =>
                 "it says that the key does not exist",
             _ => null,
@@ -26,4 +28,7 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
             cluster.Violations.Add(FailureKind.Outcome, nameof(StaleReads), $"An answer had no quorum, although {problem}: {operation}.");
         }
     }
+
+    // The region's own owners form a quorum, which may say "not found" (regions.md, rule 3).
+    private bool MayHaveFallenBack(Operation read) => cluster.Regions is not null && !read.Group.IsLocal;
 }

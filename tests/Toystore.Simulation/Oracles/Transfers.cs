@@ -32,21 +32,24 @@ internal sealed class Transfers(IClusterUnderTest cluster, History history) : IO
         foreach (var key in after.Topology.MovingCount == 0 ? [] : history.Keys)
         {
             var slot = Slot.Of(key.Key);
-            if (after.Topology.StageOf(slot) == MoveStage.ReadNew && before.Topology.StageOf(slot) == MoveStage.ReadOld && !key.IsLastWrite)
+            if (before.Topology.StageOf(slot) == MoveStage.ReadOld && !key.IsLastWrite)
             {
-                Check(key, after.Placement(slot));
+                foreach (var ring in after.Groups.Where(ring => ring.StageOf(slot) == MoveStage.ReadNew))
+                {
+                    Check(key, new Group(ring.Region), ring.Placement(slot));
+                }
             }
         }
     }
 
-    private void Check(KeyHistory key, in SlotPlacement placement)
+    private void Check(KeyHistory key, Group group, in SlotPlacement placement)
     {
         var needed = placement.NewQuorums.Writes;
         foreach (var write in key.Settled)
         {
             if (
                 write is not { Attempts: 1, Dots: [var dot] }
-                || !write.Facts.Exists(fact => fact.IsWhole && history.Ledger.Lost(write.Dots, fact, key.Key) == 0)
+                || !write.Facts.Exists(fact => fact.Group == group && fact.IsWhole && history.Ledger.Lost(write.Dots, fact, key.Key) == 0)
             )
             {
                 continue;

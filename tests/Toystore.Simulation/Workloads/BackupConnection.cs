@@ -69,7 +69,7 @@ internal sealed class BackupConnection(World world, IReadOnlySet<int> used, Chan
     private async Task<T> AskAsync<T>(Func<IClusterBackup, Task<T>> call)
         where T : class
     {
-        var up = world.Nodes.FindAll(static node => node.IsUp);
+        var up = world.Nodes.FindAll(node => node.IsUp && world.AreNear(node.Index, world.Shape.Backups!.Near));
         var gone = (default(T), (BackupException?)new BackupException("The node is gone.") { IsTransient = true });
         var (answer, problem) = up.Count == 0 ? gone : await world.AskNodeAsync(chance.Pick(up).Index, TryAsync, gone);
         return !IsMended && chance.Hits(world.Shape.Backups!.Interruptions)

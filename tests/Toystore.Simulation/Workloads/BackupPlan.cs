@@ -5,6 +5,9 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>How a cluster is backed up and restored while its clients work.</summary>
 internal sealed record BackupPlan
 {
+    /// <summary>The index of a node in the operator's region. Nodes of other regions are not asked.</summary>
+    public int Near { get; init; }
+
     /// <summary>The mean pause between two runs.</summary>
     public required TimeSpan Pause { get; init; }
 

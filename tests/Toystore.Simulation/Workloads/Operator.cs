@@ -15,7 +15,7 @@ internal sealed class Operator(World world, Chance chance)
     {
         while (!isOver() && world.Shape.Order is not { HasRaces: true }) // a run of races is too long for so many calls
         {
-            await world.Loop.PassAsync(chance.Exponential(Pause));
+            await world.Loop.PassAsync(chance.Exponential(world.Regions is null ? Pause : 5 * Pause));
             var node = chance.Pick(world.Nodes);
             if (node is { IsUp: true, Life: { } life, Engine: { } engine })
             {

@@ -22,7 +22,7 @@ internal sealed class Proposals(World world, Chance chance)
         if (
             !chance.Hits(
                 world.Shape.IsMixed ? 0.5
-                : world.Shape is { Order.HasRaces: true } or { HasWrongClock: true } ? 0
+                : world.Shape is { Order.HasRaces: true } or { HasWrongClock: true } or { Regions: not null } ? 0
                 : world.Collections is null ? 0.2
                 : 0.02
             )

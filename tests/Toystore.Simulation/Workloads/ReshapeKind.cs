@@ -43,4 +43,19 @@ internal enum ReshapeKind
 
     /// <summary>Two new nodes take over from two members, as one change.</summary>
     ReplaceTwo,
+
+    /// <summary>The region of the joiners is added, and they join. A cluster without regions names its first one before.</summary>
+    AddRegion,
+
+    /// <summary>A region's members leave.</summary>
+    RemoveRegion,
+
+    /// <summary>A region dies for good, and is removed.</summary>
+    LoseRegion,
+
+    /// <summary>Other regions vote.</summary>
+    Voters,
+
+    /// <summary>A prefix becomes local, or global again.</summary>
+    Prefix,
 }

@@ -77,7 +77,7 @@ internal sealed partial class Reshaping(World world, Chance chance)
 
     private string? Problem()
     {
-        if (_orders > 0)
+        if (_orders > 0 || _isChangingRegions)
         {
             return "an operator still waits for an answer.";
         }
@@ -132,12 +132,16 @@ internal sealed partial class Reshaping(World world, Chance chance)
             .Select(member => world.Nodes[(int)member.Id.Value - 1])
             .ToList();
         var who = chance.Pick(present);
+        var neighbours = present.FindAll(node => world.AreNear(node.Index, who.Index));
         switch (kind)
         {
+            case >= ReshapeKind.AddRegion:
+                await ChangeRegionsAsync(kind);
+                break;
             case ReshapeKind.Join when NextJoiner() is { } joiner:
                 await LetStartAsync(joiner);
                 break;
-            case ReshapeKind.Leave when present.Count > world.Shape.Copies:
+            case ReshapeKind.Leave when neighbours.Count > world.Shape.Copies:
                 await OrderAsync(new ClusterChange("leave", who.Id.ToString()));
                 break;
             case ReshapeKind.Stay when Now.Members.ToArray().FirstOrDefault(member => member.Phase == MemberPhase.Leaving) is { } leaving:
@@ -178,7 +182,7 @@ internal sealed partial class Reshaping(World world, Chance chance)
             case ReshapeKind.ReplaceDead when MayLose(present) && NextJoiner() is { } successor:
                 await LoseAsync(who, () => ReplaceAsync(who, successor, isLost: true));
                 break;
-            case ReshapeKind.RemoveDead when MayLose(present):
+            case ReshapeKind.RemoveDead when MayLose(neighbours):
                 await LoseAsync(who, () => OrderAsync(new ClusterChange("remove", who.Id.ToString())));
                 break;
             case ReshapeKind.Remove when MayLose(present):
@@ -274,7 +278,7 @@ internal sealed partial class Reshaping(World world, Chance chance)
                 _orders--;
                 world.Trace.Note(
                     "op",
-                    $"{string.Join(", ", order.Changes.Select(change => $"{change.What} {change.Node}"))} through {through.Id}: {report?.Summary ?? "the connection broke"}"
+                    $"{string.Join(", ", order.Changes.Select(change => $"{change.What} {SubjectOf(change)}"))} through {through.Id}: {report?.Summary ?? "the connection broke"}"
                 );
                 if (report is { Done: true })
                 {
@@ -287,6 +291,9 @@ internal sealed partial class Reshaping(World world, Chance chance)
 
         return false;
     }
+
+    private static string SubjectOf(ClusterChange change) =>
+        change.Node ?? change.Region ?? change.Prefix ?? string.Join(' ', change.Regions ?? []);
 
     // Stops former members after a delay.
     private async Task StopThoseGoneAsync()

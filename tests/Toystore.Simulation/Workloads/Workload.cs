@@ -23,6 +23,7 @@ internal sealed class Workload
             .. Enumerable
                 .Range(0, plan.LastWriteKeys)
                 .Select(i => (Key)string.Create(CultureInfo.InvariantCulture, $"{LastWritePrefix}{i}")),
+            .. plan.LocalKeys.Select(static key => (Key)key),
         ];
         for (var client = 0; client < plan.Clients; client++)
         {

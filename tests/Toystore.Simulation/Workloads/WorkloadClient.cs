@@ -70,10 +70,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
 
     private async Task ReadAsync(int node, Key key)
     {
-        var copies = cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Copies;
         var options = new ReadOptions
         {
-            R = OwnQuorum(copies),
+            R = OwnQuorum(CopiesOf(Slot.Of(key))),
             Sloppy = PickSloppy(),
             Timeout = PickPatience(),
         };
@@ -94,7 +93,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             Context = seen?.Token,
             Precondition = precondition,
-            W = OwnQuorum(cluster.Ring.Voters.QuorumsOf(Slot.Of(key)).Copies),
+            W = OwnQuorum(CopiesOf(Slot.Of(key))),
             Durability = chance.Hits(Plan.OwnDurability) ? chance.Pick([WriteDurability.Fsync, WriteDurability.Os]) : null,
             RequestId = hasRequestId ? request : null,
             Sloppy = PickSloppy(),
@@ -222,6 +221,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
 
     private bool Replaces(Key key) => cluster.Ring.Topology.PolicyFor(key) == ConflictPolicy.Replace;
 
+    // Two voting regions have four voters, but only N owners of a local key.
+    private int CopiesOf(Slot slot) => Math.Min(cluster.Ring.Topology.Quorums.Copies, cluster.Ring.Voters.QuorumsOf(slot).Copies);
+
     private int OwnerOf(Key key) => (int)cluster.Ring.Owners(Slot.Of(key))[0].Value - 1;
 
     private async Task ListAsync(int node)
@@ -231,7 +233,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             Limit = limit,
             Order = limit <= 2 ? ListOrder.Name : ListOrder.Store,
-            R = chance.Hits(Plan.OwnQuorums) ? cluster.Ring.Voters.QuorumsOf(default).Copies : null,
+            R = chance.Hits(Plan.OwnQuorums) ? CopiesOf(default) : null,
             Timeout = Plan.Patience * 4,
         };
         var list = History.BeginList(number, node, options);

@@ -31,6 +31,9 @@ internal sealed record WorkloadPlan
     /// <summary>Keys whose last write wins.</summary>
     public int LastWriteKeys { get; init; } = 1;
 
+    /// <summary>Further keys, whose prefixes may be local.</summary>
+    public IReadOnlyList<string> LocalKeys { get; init; } = [];
+
     /// <summary>How long they work.</summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -34,6 +34,12 @@ internal sealed record RegionPlan(int InEast = 3, int InWest = 3, int InNorth = 
     /// <summary>The delay between two regions, one way.</summary>
     public TimeSpan Delay { get; init; } = TimeSpan.FromMilliseconds(40);
 
+    /// <summary>True if only the links between regions fail or stall, so that every local request must succeed at once.</summary>
+    public bool AreHealthyWithin { get; init; }
+
+    /// <summary>The region that a <see cref="Workloads.LongCut"/> cuts off; null if there is none.</summary>
+    public string? CutOff { get; init; }
+
     public int Founders => InEast + InWest + InNorth;
 
     private string Layout =>
@@ -54,12 +60,17 @@ internal sealed record RegionPlan(int InEast = 3, int InWest = 3, int InNorth = 
     public NodeSetup Spread(NodeSetup setup) =>
         IsUnnamed && !setup.Joins
             ? setup
-            : Made.GetOrAdd((setup.Topology.Fingerprint, Layout), _ =>
-                new NodeSetup(setup.Self, Spread(setup.Topology)) { Joins = setup.Joins }
-            );
+            : Made.GetOrAdd((setup.Topology.Fingerprint, Layout), _ => new NodeSetup(setup.Self, Spread(setup.Topology))
+            {
+                Joins = setup.Joins,
+            });
 
     /// <summary>Describes the plan in part of a line.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Layout}, {Delay.TotalMilliseconds:0} ms apart");
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Layout}, {Delay.TotalMilliseconds:0} ms apart{(CutOff is null ? "" : $", {CutOff} cut off for long")}"
+        );
 
     private Topology Spread(Topology topology)
     {

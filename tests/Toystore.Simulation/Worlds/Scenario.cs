@@ -1,6 +1,7 @@
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Linearizability;
+using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
@@ -10,6 +11,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
 {
     private static readonly TimeSpan BetweenSamples = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StragglersMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Introductions = TimeSpan.FromSeconds(3); // of distant nodes, which have just founded the cluster
 
     private readonly FaultDriver _faults = new(world);
     private readonly Reshaping _reshaping = new(world, world.For("reshaping"));
@@ -57,6 +59,11 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     public async Task RunAsync()
     {
         await _upgrades.BeginAsync();
+        if (world.Regions is not null)
+        {
+            await world.Loop.PassAsync(Introductions);
+        }
+
         if (world.Shape.Carts is { Cut: not 0 and var side })
         {
             await new CleanCut(world, _faults, side).RunAsync();
@@ -92,10 +99,14 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             LockAsync(workload.Until),
             _ordered?.RunAsync(workload.Until) ?? Task.CompletedTask
         );
+        var othersEnded = new TaskCompletionSource();
+        var cutting = world.Regions?.CutOff is { } region ? new LongCut(world, _faults, workload).RunAsync(region, othersEnded.Task) : null;
         await working;
         await shopping;
         await _faults.EndAsync();
         _isOver = true;
+        EventLoop.Outside(othersEnded.SetResult);
+        await (cutting ?? Task.CompletedTask);
         await watching;
         await backingUp;
         await _upgrades.EndAsync();
@@ -161,7 +172,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     private Task LockAsync(long until) =>
         Task.WhenAll(
             Enumerable
-                .Range(0, world.Shape.HasWrongClock ? 3 : 0)
+                .Range(0, world.Shape.HasWrongClock || world.Shape.TakesLocks ? 3 : 0)
                 .Select(client => new LockClient(world, $"l{client}", world.For($"locker {client}")).RunAsync(until))
         );
 

@@ -112,6 +112,15 @@ internal sealed record Shape
     /// <summary>From this seed on one node's clock jumps far beyond the allowed skew.</summary>
     public const ulong FirstWithWrongClock = 33_000_000;
 
+    /// <summary>From this seed on the cluster spans regions, and clients use plain global and local keys.</summary>
+    public const ulong FirstInRegions = 35_000_000;
+
+    /// <summary>From this seed on the clients of all regions must see one order.</summary>
+    public const ulong FirstOrderedInRegions = 36_000_000;
+
+    /// <summary>From this seed on regions, voters and local prefixes change, and regions are lost.</summary>
+    public const ulong FirstChangingRegions = 37_000_000;
+
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
@@ -265,6 +274,9 @@ internal sealed record Shape
     /// <summary>True if clients take locks, and nodes compare their clocks regularly.</summary>
     public bool HasWrongClock { get; init; }
 
+    /// <summary>True if clients take locks although no clock is wrong.</summary>
+    public bool TakesLocks { get; init; }
+
     /// <summary>How wrong the rate of a clock may be: 0.01 is a second in 100.</summary>
     public double DriftMax { get; init; }
 
@@ -344,6 +356,11 @@ internal sealed record Shape
         if (shape.BatchesSingleWrites)
         {
             shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
+        }
+
+        if (seed >= FirstInRegions)
+        {
+            return Themes.Regions(shape, Chance.For(seed, "regions"), seed);
         }
 
         if (seed >= FirstWithWrongClock)

@@ -38,6 +38,11 @@ internal sealed class World : IClusterUnderTest
         Setup = Spread(Topologies.Of(shape)) with { Keys = keys ?? KeyRing.Empty };
         Options = Topologies.OptionsOf(shape);
         Options.HintBytesMax = shape.HintBytesMax; // less than anybody may configure
+        if (shape.Regions is { CutOff: not null })
+        {
+            Options.RemoveAfter = Options.HintAgeMax = LongCut.Day;
+        }
+
         PeerOptions = new PeerOptions
         {
             Cluster = Setup.Topology.ClusterId,
@@ -146,6 +151,8 @@ internal sealed class World : IClusterUnderTest
 
     int IClusterUnderTest.Nodes => Nodes.Count;
 
+    public RegionPlan? Regions => Shape.Regions;
+
     public CollectionPlan? Collections => Shape.Collections;
 
     public CounterPlan? Counters => Shape.Counters;
@@ -238,6 +245,9 @@ internal sealed class World : IClusterUnderTest
 
     /// <summary>Starts all nodes that nothing keeps down.</summary>
     public Task StartAllAsync() => Task.WhenAll(Nodes.Select(node => node.StartAsync()));
+
+    /// <summary>True if two nodes are in the same region, or there are no regions.</summary>
+    public bool AreNear(int one, int other) => Regions?.RegionOf(one) == Regions?.RegionOf(other);
 
     /// <summary>Returns the wires that lead from one region to another.</summary>
     public IEnumerable<Wire> WiresBetween(string from, string to) =>

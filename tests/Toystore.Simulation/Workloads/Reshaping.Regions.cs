@@ -1,0 +1,119 @@
+using Toystore.Commands;
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Workloads;
+
+/// <content>An operator changes regions, voters and local prefixes, one order at a time but without waiting for moves.</content>
+internal sealed partial class Reshaping
+{
+    private const int ProbedKeys = 8;
+    private static readonly TimeSpan FailoverMax = TimeSpan.FromSeconds(90); // the other faults may go on for a third of it
+
+    private bool _isChangingRegions;
+    private bool _hasRemovedRegion;
+
+    private RegionPlan Regions => world.Regions!;
+
+    private async Task ChangeRegionsAsync(ReshapeKind kind)
+    {
+        if (_isChangingRegions)
+        {
+            return;
+        }
+
+        _isChangingRegions = true;
+        await (
+            kind switch
+            {
+                _ when _joined < Regions.Joiners.Count && world.Shape.Reshaping[0].Kind == ReshapeKind.AddRegion => AddRegionAsync(),
+                ReshapeKind.RemoveRegion when !_hasRemovedRegion => RemoveRegionAsync(Regions.RegionOf(world.Shape.Victim)),
+                ReshapeKind.LoseRegion when !_hasRemovedRegion => LoseRegionAsync(Regions.RegionOf(world.Shape.Victim)),
+                ReshapeKind.Voters => ChangeVotersAsync(),
+                ReshapeKind.Prefix => SwitchAsync(chance.Pick(Regions.LocalPrefixes)),
+                _ => Task.CompletedTask,
+            }
+        );
+        _isChangingRegions = false;
+    }
+
+    private async Task AddRegionAsync()
+    {
+        if (Regions.IsUnnamed)
+        {
+            await InsistAsync(new ClusterChange("add-region") { Region = RegionPlan.East });
+        }
+
+        await InsistAsync(new ClusterChange("add-region") { Region = Regions.Joiners[0], Witness = Regions.HasWitness });
+        await Task.WhenAll(Regions.Joiners.Select(_ => LetStartAsync(NextJoiner()!)));
+    }
+
+    private Task RemoveRegionAsync(string region)
+    {
+        _hasRemovedRegion = true;
+        return InsistAsync(new ClusterChange("remove-region") { Region = region });
+    }
+
+    private async Task LoseRegionAsync(string region)
+    {
+        _hasRemovedRegion = true;
+        world.Oracles.History.NoteDelivered();
+        world.Trace.Note("fault", $"{region} is lost for good");
+        foreach (var node in Regions.NodesIn(region))
+        {
+            world.Nodes[node].Hold();
+            world.Nodes[node].Kill(powerLoss: true);
+        }
+
+        await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromSeconds(2)));
+        if (Regions.Voting.Count == 3 || !Regions.Voting.Contains(region))
+        {
+            await RequireAtomicOperationsAsync(region);
+        }
+
+        await InsistAsync(new ClusterChange("remove-region") { Region = region, Lost = true });
+    }
+
+    // Most voters are left, so the cluster must go on without an operator.
+    private async Task RequireAtomicOperationsAsync(string lost)
+    {
+        var left = Enumerable.Range(0, Regions.Founders).Except(Regions.NodesIn(lost)).ToList();
+        var until = world.Loop.Now + FailoverMax.Ticks;
+        for (var done = 0; done < ProbedKeys; await world.Loop.PassAsync(Pause))
+        {
+            var job = BankClient.Strictly([Increment(done), Increment(done + 1)]);
+            var reply = await BankClient.AskAsync(world, left[done % left.Count], job);
+            done += reply is Reply.Error ? 0 : 1;
+            if (world.Loop.Now >= until)
+            {
+                world.Violations.Add(FailureKind.Availability, nameof(Reshaping), $"Atomic operations fail since {lost} was lost: {reply}");
+                return;
+            }
+        }
+
+        static Words Increment(int key) => Words.Of("incr", $"{OrderPlan.Prefix}probe:{key}");
+    }
+
+    private Task<bool> ChangeVotersAsync()
+    {
+        var regions = Now.Regions.All.OrderBy(static region => region.IsWitness).ThenBy(_ => chance.Next()).ToList();
+        string[] voting = [.. regions.Take(chance.Next(1, regions.Count + 1)).Select(static region => region.Name)];
+        return OrderAsync(new ClusterChange("voters") { Regions = voting });
+    }
+
+    private Task<bool> SwitchAsync(string prefix) =>
+        OrderAsync(new ClusterChange(Now.Regions.LocalPrefixes.Contains(prefix) ? "global" : "local") { Prefix = prefix });
+
+    private async Task InsistAsync(ClusterChange change)
+    {
+        var order = new ChangeOrder([change])
+        {
+            CrowdedZones = true,
+            StoppedForGood = change.Lost,
+            LostWrites = change.Lost,
+        };
+        while (!_isOver && !await OrderAsync(order))
+        {
+            await world.Loop.PassAsync(Pause);
+        }
+    }
+}
