@@ -10,6 +10,15 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
     /// <summary>A member's clock is beyond the allowed skew. Only this kind affects <see cref="ClusterStatus.Healthy"/>.</summary>
     public const string ClockSkew = "clock-skew";
 
+    /// <summary>No member of a region answers.</summary>
+    public const string UnreachableRegion = "unreachable-region";
+
+    /// <summary>Writes take long to reach a region.</summary>
+    public const string LaggingRegion = "lagging-region";
+
+    /// <summary>A region has fewer members than copies.</summary>
+    public const string SmallRegion = "small-region";
+
     /// <summary>Deleted and expired data is not being purged.</summary>
     public const string StalledFloor = "stalled-floor";
 

@@ -84,6 +84,7 @@ internal static class ToystoreCommandLine
                     RestoreCommand.Create(shared, terminal),
                     TopologyCommand.Create(shared, terminal),
                     ClusterCommand.Create(shared, terminal),
+                    RegionCommand.Create(shared, terminal),
                     ImportCommand.Create(shared, terminal),
                     ExportCommand.Create(shared, terminal),
                     BenchCommand.Create(shared, terminal),

@@ -41,10 +41,11 @@ internal static class ChangeArgument
                 ("peer", not null) => change with { Peer = given },
                 ("http", not null) => change with { Http = given },
                 ("redis", not null) => change with { Redis = given },
+                ("region", not null) => change with { Region = given },
                 ("zone", not null) => change with { Zone = given },
                 ("weight", not null) => change with { Weight = ReadWeight(given) },
                 _ => throw new UsageException(
-                    $"'{part}' in '{text}' is unknown: the known ones are peer=, http=, redis=, zone=, weight= and lost."
+                    $"'{part}' in '{text}' is unknown: the known ones are peer=, http=, redis=, region=, zone=, weight= and lost."
                 ),
             };
         }

@@ -14,7 +14,10 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
         Description = "Change nothing. Show what would move, how much, how long it would take, and what would be at risk.",
     };
     private readonly Option<bool> _watch = new("--watch") { Description = "Wait until the data has moved, and show the progress." };
-    private readonly Option<bool> _yes = new("--yes") { Description = "Confirm a change that cannot be undone: removing a member." };
+    private readonly Option<bool> _yes = new("--yes")
+    {
+        Description = "Confirm a change that cannot be undone: removing a member or a lost region.",
+    };
     private readonly Option<bool> _crowded = new("--allow-crowded-zones")
     {
         Description = "Allow more copies of a key in one zone than there are now.",
@@ -56,13 +59,19 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
         return command;
     }
 
-    private async Task<int> ChangeAsync(
+    /// <summary>Carries out changes for a command that has the options, and returns its exit code.</summary>
+    public async Task<int> ChangeAsync(
         ToystoreHttpClient client,
         ParseResult parsed,
         IReadOnlyList<ClusterChange> changes,
         CancellationToken cancellationToken
     )
     {
+        if (IsFailover(changes) && !parsed.GetValue(_plan))
+        {
+            return await FailOverAsync(client, parsed, changes[0], cancellationToken);
+        }
+
         var lacksYes = changes.Any(change => change.What == "remove" || change.Lost) && !parsed.GetValue(_yes);
         var order = OrderOf(parsed, changes) with { PlanOnly = parsed.GetValue(_plan) || lacksYes };
         var report = await client.ChangeAsync(order, cancellationToken);
@@ -86,19 +95,68 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
             : ExitCode.Done;
     }
 
+    private async Task<int> FailOverAsync(
+        ToystoreHttpClient client,
+        ParseResult parsed,
+        ClusterChange removal,
+        CancellationToken cancellationToken
+    )
+    {
+        var order = OrderOf(parsed, [removal]);
+        if (!parsed.GetValue(_yes))
+        {
+            var planned = await client.ChangeAsync(order with { PlanOnly = true }, cancellationToken);
+            if (
+                await PrintAsync(parsed, planned) != ExitCode.Done
+                || (planned.Plan is not null && !await ConfirmAsync(removal, cancellationToken))
+            )
+            {
+                return ExitCode.Failed;
+            }
+        }
+
+        var report = await client.ChangeAsync(order, cancellationToken);
+        return await PrintAsync(parsed, report) == ExitCode.Done
+            ? await new MovesWatch(shared, terminal, parsed).RunAsync(report.Epoch, cancellationToken)
+            : ExitCode.Failed;
+    }
+
+    private async Task<bool> ConfirmAsync(ClusterChange removal, CancellationToken cancellationToken)
+    {
+        if (terminal.Typed)
+        {
+            await terminal.Error.WriteAsync($"This cannot be undone. To give up {removal.Region} and these writes, type its name: ");
+            using var typed = new StreamReader(terminal.OpenInput());
+            if ((await typed.ReadLineAsync(cancellationToken))?.Trim() == removal.Region)
+            {
+                return true;
+            }
+        }
+
+        await terminal.Error.WriteLineAsync("Nothing was changed, because a removal cannot be undone. Add --yes to confirm.");
+        return false;
+    }
+
+    // The operator confirms the removal of a lost region after seeing which writes can be lost, so it needs no second flag.
+    private static bool IsFailover(IReadOnlyList<ClusterChange> changes) => changes is [{ What: "remove-region", Lost: true }];
+
     private ChangeOrder OrderOf(ParseResult parsed, IReadOnlyList<ClusterChange> changes) =>
         new(changes)
         {
             CrowdedZones = parsed.GetValue(_crowded),
             StoppedForGood = parsed.GetValue(_stopped),
-            LostWrites = parsed.GetValue(_lost),
+            LostWrites = parsed.GetValue(_lost) || IsFailover(changes),
         };
 
     private async Task<int> PrintAsync(ParseResult parsed, ChangeReport report)
     {
         if (parsed.GetValue(shared.Json))
         {
-            await (parsed.GetValue(_watch) ? Json.PrintLineAsync(terminal, report) : Json.PrintAsync(terminal, report));
+            await (
+                parsed.GetValue(_watch) || IsFailover(report.Changes)
+                    ? Json.PrintLineAsync(terminal, report)
+                    : Json.PrintAsync(terminal, report)
+            );
             return report.Done ? ExitCode.Done : ExitCode.Failed;
         }
 
@@ -117,7 +175,8 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
         return report.Done ? ExitCode.Done : ExitCode.Failed;
     }
 
-    private void AddOptions(Command command)
+    /// <summary>Adds the options of all changes to a command.</summary>
+    public void AddOptions(Command command)
     {
         foreach (var option in (Option[])[_plan, _watch, _yes, _crowded, _stopped, _lost])
         {

@@ -158,7 +158,7 @@ internal static class ClusterCommand
             new Command(
                 "change",
                 "Make several changes at once. They are planned together, so that no data moves twice. Each change is one argument; "
-                    + "the settings of a new node follow after commas: peer=, http=, redis=, zone=, weight=."
+                    + "the settings of a new node follow after commas: peer=, http=, redis=, region=, zone=, weight=."
             )
             {
                 changes,
@@ -219,6 +219,11 @@ internal static class ClusterCommand
             Description = "The address for Redis clients; '' for none.",
             HelpName = "HOST:PORT",
         };
+        private readonly Option<string?> _region = new("--region")
+        {
+            Description = "Its region, if the cluster has regions.",
+            HelpName = "NAME",
+        };
         private readonly Option<string?> _zone = new("--zone")
         {
             Description = "Its failure domain. [default: default]",
@@ -236,6 +241,7 @@ internal static class ClusterCommand
             command.Add(_redis);
             if (withPlace)
             {
+                command.Add(_region);
                 command.Add(_zone);
                 command.Add(_weight);
             }
@@ -246,6 +252,7 @@ internal static class ClusterCommand
             {
                 Http = parsed.GetValue(_http),
                 Redis = parsed.GetValue(_redis),
+                Region = parsed.GetValue(_region),
                 Zone = parsed.GetValue(_zone),
                 Weight = parsed.GetValue(_weight),
             };

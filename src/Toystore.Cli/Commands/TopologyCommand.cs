@@ -131,7 +131,7 @@ internal static class TopologyCommand
                 : "well";
             table.AddRow(
                 new Text(member.Id),
-                new Text(member.Zone),
+                new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}"),
                 new Text(Sizes.Count(member.Weight)),
                 new Text(member.Peer),
                 new Text(member.Acceptor ? "yes" : ""),

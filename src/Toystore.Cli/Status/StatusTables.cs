@@ -27,6 +27,7 @@ internal static class StatusTables
         }
 
         parts.AddRange([
+            .. status.Layout is { } layout ? (Table[])[Of(layout)] : [],
             Members(status),
             Loads(status),
             Gossip(status),
@@ -34,7 +35,7 @@ internal static class StatusTables
             new Text(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept; as {status.Asked} sees it"
+                    $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept{(status.Layout is null ? "" : " per region")}; as {status.Asked} sees it"
                 )
             ),
         ]);
@@ -59,6 +60,25 @@ internal static class StatusTables
         return table;
     }
 
+    /// <summary>Returns the table of the regions.</summary>
+    public static Table Of(LayoutStatus layout)
+    {
+        var table = TableOf("region", "role", "members up", "votes in slots", "lag");
+        foreach (var region in layout.Regions)
+        {
+            var up = $"{Sizes.Count(region.MembersUp)} of {Sizes.Count(region.Members)}";
+            table.AddRow(
+                new Text(region.Name),
+                new Text(region.Role),
+                region.MembersUp == region.Members ? Good(up) : Bad(up),
+                new Text(Sizes.Count(region.VotingSlots)),
+                new Text(region.LagSeconds is { } seconds ? Sizes.Time(seconds) : "-")
+            );
+        }
+
+        return table;
+    }
+
     // Returns the table with the essentials: whether each member is up, and where.
     private static Table Members(ClusterStatus status)
     {
@@ -73,7 +93,7 @@ internal static class StatusTables
                     : Good("well"),
                 new Text(member.Http ?? "-"),
                 new Text(member.Redis ?? "-"),
-                new Text(member.Zone),
+                new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}"),
                 new Text(Sizes.Count(member.Slots)),
                 new Text(node is null ? "-" : Sizes.Time(node.UptimeSeconds)),
                 new Text(node is null ? "-" : Sizes.Bytes(node.ResidentBytes)),

@@ -1,7 +1,11 @@
 namespace Toystore.Core.Agreement;
 
 /// <summary>A member that may become an acceptor. <paramref name="Disk"/>: the id of its disk; null if not known at present.</summary>
-public readonly record struct Candidate(NodeId Node, string Zone, DiskId? Disk);
+public readonly record struct Candidate(NodeId Node, string Zone, DiskId? Disk)
+{
+    /// <summary>The name of the member's region; null in a cluster without regions.</summary>
+    public string? Region { get; init; }
+}
 
 /// <summary>
 /// Chooses the acceptors of the next decree: the largest odd number of members up to <see cref="Decree.AcceptorsMax"/>, spread over the
@@ -19,7 +23,18 @@ public static class AcceptorChoice
     /// newest decree. A member whose disk is known is named with that disk. A member whose disk is unknown is named only if it is an
     /// acceptor now, with the disk that the newest decree names.
     /// </summary>
-    public static IReadOnlyList<AcceptorName> Choose(ReadOnlySpan<AcceptorName> present, IEnumerable<Candidate> members)
+    public static IReadOnlyList<AcceptorName> Choose(ReadOnlySpan<AcceptorName> present, IEnumerable<Candidate> members) =>
+        Choose(present, members, voting: []);
+
+    /// <summary>
+    /// Returns the acceptors of a cluster that may have regions: each region in <paramref name="voting"/> gives its share (regions.md,
+    /// rule 12). If too few of their members qualify, regions are ignored.
+    /// </summary>
+    public static IReadOnlyList<AcceptorName> Choose(
+        ReadOnlySpan<AcceptorName> present,
+        IEnumerable<Candidate> members,
+        IReadOnlyList<string> voting
+    )
     {
         var now = new Dictionary<NodeId, DiskId>();
         foreach (var (node, disk) in present)
@@ -27,9 +42,35 @@ public static class AcceptorChoice
             now[node] = disk;
         }
 
+        Candidate[] qualified = [.. members.Where(member => member.Disk is not null || now.ContainsKey(member.Node))];
+        var regions = voting
+            .Select(name => Array.FindAll(qualified, member => member.Region == name))
+            .Where(static region => region.Length > 0)
+            .ToArray();
+        var chosen = Shares(Array.ConvertAll(regions, static region => region.Length)) is { } shares
+            ? regions.SelectMany((region, index) => SpreadOverZones(region, shares[index], now))
+            : SpreadOverZones(qualified, LargestOdd(qualified.Length), now);
+        return [.. chosen.OrderBy(static name => name.Node)];
+    }
+
+    // Of three regions, any two have a majority. Of two, the home has it, so only its loss needs a forced topology.
+    private static int[]? Shares(int[] sizes) =>
+        sizes switch
+        {
+            [var only] => [LargestOdd(only)],
+            [>= 3, >= 2] => [3, 2],
+            [>= 2, _] => [2, 1],
+            [>= 2, >= 2, _] => [2, 2, 1],
+            [_, _, _] => [1, 1, 1],
+            _ => null,
+        };
+
+    private static int LargestOdd(int members) => Math.Min(Decree.AcceptorsMax, (members - 1) | 1);
+
+    private static List<AcceptorName> SpreadOverZones(Candidate[] members, int count, Dictionary<NodeId, DiskId> now)
+    {
         // In each zone present acceptors come first, and among equals the members whose disk is known.
         var zones = members
-            .Where(member => member.Disk is not null || now.ContainsKey(member.Node))
             .Select(member =>
                 (Name: new AcceptorName(member.Node, member.Disk ?? now[member.Node]), member.Zone, IsHeard: member.Disk is not null)
             )
@@ -44,8 +85,7 @@ public static class AcceptorChoice
             )
             .ToArray();
 
-        var count = zones.Sum(zone => zone.Length);
-        var left = Math.Min(Decree.AcceptorsMax, (count - 1) | 1);
+        var left = count;
         var chosen = new List<AcceptorName>();
         for (var level = 0; left > 0; level++)
         {
@@ -59,7 +99,6 @@ public static class AcceptorChoice
             left -= row.Length;
         }
 
-        chosen.Sort((one, other) => one.Node.CompareTo(other.Node));
         return chosen;
     }
 }

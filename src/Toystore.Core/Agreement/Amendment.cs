@@ -78,6 +78,20 @@ public sealed class Amendment
                 : Tell(decree, [])
             : Wait([]);
 
+    /// <summary>
+    /// Handles a decree that this node has stored. After a forced one the change starts again, since the old acceptors never answer.
+    /// </summary>
+    public AmendmentStep Stored(Decree decree)
+    {
+        if (_isOver || _newest is null || decree.Epoch.Lineage == _newest.Epoch.Lineage || decree.Epoch.Number <= _newest.Epoch.Number)
+        {
+            return Learned(decree);
+        }
+
+        _untold = null;
+        return GoOn(decree, []);
+    }
+
     /// <summary>Returns the requests without an answer, to send them again.</summary>
     public AmendmentStep Again() =>
         Wait(

@@ -1,11 +1,12 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 
 namespace Toystore.Node.Changes;
 
 /// <summary>The time for which this node has held a member dead.</summary>
 /// <param name="Total">The time over all processes of this node. Time in which the node did not run, or did not see most members alive,
-/// does not count.</param>
+/// does not count. Nor does time in which most of the member's region was away.</param>
 /// <param name="Here">The part of that time in this process.</param>
 /// <param name="Since">The moment since which this process holds the member dead (<see cref="Membership.MemberVerdict.Since"/>); 0 if it
 /// has no verdict yet.</param>
@@ -24,6 +25,21 @@ internal static class LossRule
     /// <summary>True if the member is lost by this node's own count.</summary>
     public static bool IsLost(in Absence absence, TimeSpan after) =>
         absence.Total >= after && absence.Here >= (after / 2 < WatchedMax ? after / 2 : WatchedMax);
+
+    /// <summary>
+    /// True if most members of a dead member's region are up, or there are no regions. Otherwise the region may only be cut off, and still
+    /// serve its clients: only an operator removes it (regions.md, rule 12).
+    /// </summary>
+    public static bool IsRegionUp(Topology topology, NodeId member, Func<NodeId, bool> isUp)
+    {
+        if (topology.RegionOf(member) is not { } region)
+        {
+            return true;
+        }
+
+        var neighbours = Array.FindAll(topology.Members.ToArray(), other => other.Region == region);
+        return neighbours.Count(other => isUp(other.Id)) * 2 > neighbours.Length;
+    }
 
     /// <summary>Returns the number of members that have held this member dead for the required time.</summary>
     public static int Agreeing(NodeId member, IEnumerable<RoundsAnswer.Standing> words, TimeSpan after) =>

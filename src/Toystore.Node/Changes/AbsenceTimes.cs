@@ -73,7 +73,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
         var passed = _looked is { } before ? time.GetElapsedTime(before, now) : TimeSpan.Zero;
         _looked = now;
         var members = Array.ConvertAll(topology.Members.ToArray(), member => member.Id);
-        var isAmongMost = members.Count(member => member == self || verdicts(member) is { State: MemberState.Alive }) * 2 > members.Length;
+        var isAmongMost = members.Count(IsAlive) * 2 > members.Length;
         passed =
             !isAmongMost ? TimeSpan.Zero
             : passed < StepMax ? passed
@@ -88,7 +88,11 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
         {
             hasChanged |= verdicts(member) switch
             {
-                { State: MemberState.Dead, Since: var since } => Count(member, since, passed),
+                { State: MemberState.Dead, Since: var since } => Count(
+                    member,
+                    since,
+                    LossRule.IsRegionUp(topology, member, IsAlive) ? passed : TimeSpan.Zero
+                ),
                 { State: MemberState.Alive or MemberState.Left } => _absent.Remove(member),
                 _ => false, // no verdict yet, or a suspect: either becomes alive or dead
             };
@@ -104,6 +108,8 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
             await WriteAsync();
         }
     }
+
+    private bool IsAlive(NodeId member) => member == self || verdicts(member) is { State: MemberState.Alive };
 
     // True if the member was not held dead before.
     private bool Count(NodeId member, long since, TimeSpan passed)

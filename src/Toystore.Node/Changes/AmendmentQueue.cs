@@ -145,7 +145,7 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
             if (_inbox.TryDequeue(out var come))
             {
                 _asked.Remove(come.Answered);
-                return come.Decree is { } decree ? amendment.Learned(decree)
+                return come.Decree is { } decree ? amendment.Stored(decree)
                     : come.Reply is { } reply ? amendment.Heard(reply)
                     : new AmendmentStep([], null);
             }

@@ -187,6 +187,11 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     /// </summary>
     public ValueTask<bool> TrustAsync() => InTurnAsync(record => record with { Flags = record.Flags & ~Flags.MustRead });
 
+    /// <summary>
+    /// Stores a decree of another lineage that has removed this node, whatever its number. False if the disk did not take the write.
+    /// </summary>
+    public ValueTask<bool> AdoptRemovalAsync(Decree decree) => InTurnAsync(record => record with { State = record.State.Knowing(decree) });
+
     // True if this disk takes part in founding the cluster: then it cannot have forgotten an earlier decree.
     private static bool IsSeedsFirst(Record before, AcceptorState next) =>
         before.State is { Newest: null, Promised: var promised }

@@ -282,7 +282,7 @@ internal sealed class MoveDriver(
         foreach (var member in lost)
         {
             var agreeing = LossRule.Agreeing(member, said.Values, after);
-            if (agreeing * 2 <= now.Members.Length)
+            if (agreeing * 2 <= now.Members.Length || !LossRule.IsRegionUp(now, member, said.ContainsKey))
             {
                 continue;
             }

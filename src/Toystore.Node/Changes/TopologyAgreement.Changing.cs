@@ -8,7 +8,7 @@ namespace Toystore.Node.Changes;
 // Changes of the topology. A node that learns of a change tells others: see TopologyAgreement.Spreading.cs.
 internal sealed partial class TopologyAgreement
 {
-    // The number of members, besides the acceptors, that are asked for their disks at most.
+    // The number of members of each region, besides the acceptors, that are asked for their disks at most.
     private const int CandidatesMax = 16;
 
     /// <summary>
@@ -52,15 +52,16 @@ internal sealed partial class TopologyAgreement
     private async Task<Dictionary<NodeId, DiskId>> DisksAsync(Current known, CancellationToken cancellationToken)
     {
         var present = Array.ConvertAll(known.Decree.Acceptors.ToArray(), name => name.Node);
-        var others = MembersOf(known.Edition.Topology).Except(present).ToArray();
-        if (others.Length > CandidatesMax)
-        {
-            var from = _random.Below(others.Length);
-            others = [.. others.Skip(from).Concat(others.Take(from)).Take(CandidatesMax)];
-        }
-
+        var topology = known.Edition.Topology;
+        NodeId[] others = [.. MembersOf(topology).Except(present).GroupBy(topology.RegionOf).SelectMany(region => SomeOf([.. region]))];
         var words = await _calls.WordsAsync(present.Concat(others), tells: false, cancellationToken);
         return words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
+    }
+
+    private IEnumerable<NodeId> SomeOf(NodeId[] members)
+    {
+        var from = members.Length > CandidatesMax ? _random.Below(members.Length) : 0;
+        return members.Skip(from).Concat(members.Take(from)).Take(CandidatesMax);
     }
 
     private Verdict Judge(Decree decree, string what, Func<Edition, TopologyVerdict> change, Dictionary<NodeId, DiskId> disks)
@@ -86,7 +87,7 @@ internal sealed partial class TopologyAgreement
                     wanted.IsProgress
                 );
                 next = next with { Options = wanted.Options ?? next.Options };
-                var acceptors = AcceptorChoice.Choose(decree.Acceptors, Candidates(topology, disks));
+                var acceptors = ChooseAcceptors(decree.Acceptors, topology, disks);
                 return acceptors.Count == 0
                     ? new Verdict.Refuse("No member could decide on the next topology.")
                     : new Verdict.Propose(decree.Next(acceptors, next.Encode()));
@@ -95,16 +96,22 @@ internal sealed partial class TopologyAgreement
         }
     }
 
-    private IEnumerable<Candidate> Candidates(Topology topology, Dictionary<NodeId, DiskId> disks) =>
-        topology
+    private IReadOnlyList<AcceptorName> ChooseAcceptors(
+        ReadOnlySpan<AcceptorName> present,
+        Topology topology,
+        Dictionary<NodeId, DiskId> disks
+    )
+    {
+        var candidates = topology
             .Members.ToArray()
-            .Select(member => new Candidate(
-                member.Id,
-                member.Zone,
-                member.Id == _setup.Self ? Acceptor.Name.Disk
-                    : disks.TryGetValue(member.Id, out var disk) ? disk
-                    : null
-            ));
+            .Select(member => new Candidate(member.Id, member.Zone, DiskOf(member.Id)) { Region = member.Region });
+        return AcceptorChoice.Choose(present, candidates, topology.Regions.Voting);
+
+        DiskId? DiskOf(NodeId node) =>
+            node == _setup.Self ? Acceptor.Name.Disk
+            : disks.TryGetValue(node, out var disk) ? disk
+            : null;
+    }
 
     private Random Chance() => new((int)_random.Next());
 }

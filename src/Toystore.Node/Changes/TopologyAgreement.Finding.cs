@@ -96,6 +96,18 @@ internal sealed partial class TopologyAgreement
             return _timing.BetweenTries;
         }
 
+        // One region may have most seeds. If it lost its disks while it was cut off, it would found a second cluster.
+        var topology = _setup.Topology;
+        if (
+            topology.Regions.All.Count > 1
+            && there.Where(seed => words.GetValueOrDefault(seed).Newest == default).DistinctBy(topology.RegionOf).Count() < 2
+        )
+        {
+            _tries = 0;
+            Say($"The cluster is not founded: members of two regions must run. {Away(words)}.");
+            return _timing.BetweenTries;
+        }
+
         // One founder is enough; the other seeds step in if it does not found the cluster.
         _tries++;
         var before = Array.IndexOf(there, _setup.Self) + (there.Length == seeds.Length ? 0 : 1);
@@ -140,7 +152,7 @@ internal sealed partial class TopologyAgreement
                 edition = edition with { Topology = edition.Topology.With(_setup.SettingsToFound) };
             }
 
-            return Decree.First(seeds, topology.Epoch.Lineage, AcceptorChoice.Choose([], Candidates(topology, disks)), edition.Encode());
+            return Decree.First(seeds, topology.Epoch.Lineage, ChooseAcceptors([], topology, disks), edition.Encode());
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed partial class TopologyAgreement
             _time.GetUtcNow(),
             $"{what} Forced in the place of {expected}, whose acceptors ({Names(known.Decree)}) could not decide{gone}.".TrimStart()
         );
-        var decree = known.Decree.Forced(epoch.Lineage, AcceptorChoice.Choose([], Candidates(edition.Topology, disks)), edition.Encode());
+        var decree = known.Decree.Forced(epoch.Lineage, ChooseAcceptors([], edition.Topology, disks), edition.Encode());
         if (await Acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is not RegisterReply.Learned)
         {
             return new ForceOutcome(

@@ -96,6 +96,7 @@ internal sealed partial class TopologyAgreement
             if (await _calls.WordAsync(other, tells: true, _stop) is { } word)
             {
                 HeardOf(other, word.Newest);
+                await LearnForcedRemovalAsync(other, word);
 
                 // The question has told the other node of this decree, and the other node asks for it. The decree is handed over only to
                 // nodes that cannot ask: they may look for this node at its old address, or know only members that have gone since.
@@ -110,6 +111,7 @@ internal sealed partial class TopologyAgreement
         }
 
         await PutOptionsInForceAsync();
+        await ClaimAcceptorsAsync();
         return _timing.BetweenGossips * (0.5 + (_random.Below(1024) / 2048.0));
     }
 

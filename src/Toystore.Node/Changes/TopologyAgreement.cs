@@ -206,6 +206,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
             if (!isFirstStart)
             {
                 Compare();
+                await LookForRemovalAsync();
             }
 
             while (true)

@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 using static System.FormattableString;
 
@@ -10,21 +11,57 @@ internal static class ProblemRules
 {
     private const double FloorStalledSecondsMax = 3600;
     private const double BusyHubJobsPerSecond = 500;
+    private const double LagSecondsMax = 60;
     private const double BackupGraceSeconds = 300;
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
 
     /// <summary>Returns the problems of a cluster, the most urgent kinds first.</summary>
     public static List<ClusterProblem> Find(ClusterStatus status, DateTimeOffset now) =>
         [
+            .. UnreachableRegions(status),
             .. WrongClocks(status),
             .. DisputedClocks(status),
             .. ExpiringCertificates(status, now),
+            .. LaggingRegions(status),
+            .. SmallRegions(status),
             .. OverdueBackup(status),
             .. CollectionsThatDoNotFit(status),
             .. BusyHub(status),
             .. StalledFloor(status),
             .. UnfinishedUpgrade(status),
         ];
+
+    private static IEnumerable<ClusterProblem> UnreachableRegions(ClusterStatus status) =>
+        from region in status.Layout?.Regions ?? []
+        where region is { Members: > 0, MembersUp: 0 }
+        select new ClusterProblem(
+            ClusterProblem.UnreachableRegion,
+            MembersOf(status, region),
+            $"The region {region.Name} cannot be reached from {status.Asked}. If it stays away: {region.IfLost}",
+            $"Check the link and its nodes; it catches up by itself. If it is lost for good, stop its nodes, and run `toystore region remove {region.Name} --lost --stopped`."
+        );
+
+    // Writes also wait for a single member that is down, which the status reports anyway.
+    private static IEnumerable<ClusterProblem> LaggingRegions(ClusterStatus status) =>
+        from region in status.Layout?.Regions ?? []
+        where region.LagSeconds > LagSecondsMax && region.MembersUp == region.Members
+        select new ClusterProblem(
+            ClusterProblem.LaggingRegion,
+            MembersOf(status, region),
+            $"The region {region.Name} is {Duration(region.LagSeconds!.Value)} behind the others. It lacks their latest writes.",
+            "Watch the backlog with `toystore hints`. If it does not shrink, check the link's bandwidth and the region's disks."
+        );
+
+    private static IEnumerable<ClusterProblem> SmallRegions(ClusterStatus status) =>
+        from region in status.Layout?.Regions ?? []
+        let copies = new Region(region.Name, IsWitness: region.Role == "witness").Copies
+        where region.Role != "leaving" && region.Members < copies
+        select new ClusterProblem(
+            ClusterProblem.SmallRegion,
+            MembersOf(status, region),
+            $"The region {region.Name} keeps {region.Members} of {copies} copies of each key, because it has too few members.",
+            $"Add {copies - region.Members} with `toystore serve --join HOST:PORT --region {region.Name}`."
+        );
 
     private static IEnumerable<ClusterProblem> WrongClocks(ClusterStatus status) =>
         from member in status.Members
@@ -151,6 +188,9 @@ internal static class ProblemRules
 
     private static IEnumerable<(string Id, NodeVitals Vitals)> VitalsOf(ClusterStatus status) =>
         status.Members.Where(static member => member.Node?.Vitals is not null).Select(static member => (member.Id, member.Node!.Vitals!));
+
+    private static string[] MembersOf(ClusterStatus status, RegionStatus region) =>
+        [.. status.Members.Where(member => member.Region == region.Name).Select(static member => member.Id)];
 
     private static string Duration(double seconds) =>
         seconds switch
