@@ -34,7 +34,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     public required PackingLimits Limits { get; init; }
 
     /// <summary>The view in which the keys were read.</summary>
-    public OwnerView View { get; init; }
+    public required OwnerView View { get; init; }
 
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes { get; } = new(1);

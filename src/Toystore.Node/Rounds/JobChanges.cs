@@ -236,6 +236,7 @@ internal sealed class JobChanges(
         _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology)
         {
             Limits = packs ? Parts.Packing : PackingLimits.None,
+            View = authority.Cluster.View,
         };
         _plan.Add(Keys);
 
@@ -396,7 +397,7 @@ internal sealed class JobChanges(
 
         if (_leftovers is not null)
         {
-            _ = _leftovers.RemoveAsync(Parts, Options);
+            _ = _leftovers.RemoveAsync(Parts, Options, authority.Cluster.View);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
     }
 
     /// <summary>Stores the remaining removals, until one fails.</summary>
-    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options, OwnerView view = OwnerView.Voters)
+    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options, OwnerView view)
     {
         var coordination = parts.Coordination;
         using (removals)

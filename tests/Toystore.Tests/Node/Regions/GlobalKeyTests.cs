@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
@@ -108,6 +109,36 @@ public sealed class GlobalKeyTests
             await cluster.PassAsync(2000);
             await cluster.CallAsync(0, "msetnx a 1 b 2");
             Assert.Equal(new(cluster.Nodes[3].Id, IsHub: true), await cluster.Nodes[0].Engine.Commands.FindLeaderAsync(Slot.Of("a")));
+        });
+
+    [Fact]
+    public void Ballots_that_are_taken_ahead_come_in_growing_batches_despite_the_distance() =>
+        TestCluster.Run(
+            ShapeOf(ThreeVote) with
+            {
+                Seams = static seams => seams with { BallotsAhead = new() { Threshold = 1 } },
+            },
+            async cluster =>
+            {
+                await cluster.PassAsync(2000);
+                await cluster.CallAsync(0, "incr n");
+                await cluster.PassAsync(2000);
+                Assert.Contains(cluster.Fabric.Sent, static sent =>
+                    sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise, Each.Length: 512 }
+                );
+            }
+        );
+
+    [Fact]
+    [Slow]
+    public void Owners_that_do_not_vote_purge_the_elements_of_an_expired_collection() => TestCluster.Run(ShapeOf(OneVotes), async cluster =>
+        {
+            await cluster.CallAsync(0, $"sadd set {Twenty}");
+            await cluster.CallAsync(0, "expire set 5");
+            await cluster.PassAsync(2000);
+            Assert.Equal(21, await cluster.RecordsAsync(4));
+            await cluster.PassAsync(600_000);
+            Assert.Equal(0, await cluster.RecordsAsync(4));
         });
 
     [Fact]

@@ -184,6 +184,33 @@ public sealed class RegionFallbackTests
             }
         });
 
+    [Theory]
+    [Slow]
+    [InlineData(OneVotes, "2", "CLUSTERDOWN")]
+    [InlineData(TwoVote, "CLUSTERDOWN", "CLUSTERDOWN")]
+    [InlineData(ThreeVote, "CLUSTERDOWN", "2")]
+    public void All_nodes_write_again_soon_after_the_home_is_cut_off_silently(string voting, string inEast, string inWest) =>
+        RegionWorld.Run(PlanOf(voting), async world =>
+        {
+            Assert.Equal("1", await AskAsync(3, "incr {k}n"));
+            Assert.Equal("1", await AskAsync(3, "msetnx k 1 other 2"));
+            world.Cut("east", "west");
+            world.Cut("east", "north");
+            await world.Loop.PassAsync(TimeSpan.FromSeconds(20));
+            for (var node = 0; node < 6; node++)
+            {
+                Assert.Equal("1", await AskAsync(node, $"sadd {{k}}set {node}"));
+                Assert.IsType<WriteOutcome.Done>(
+                    await world.AtAsync(node, static engine => engine.Store.PutAsync("k", TestCluster.Value("v")))
+                );
+            }
+
+            Assert.Equal((inEast, inWest), (await AskAsync(1, "incr {k}n"), await AskAsync(4, "incr {k}n")));
+
+            async Task<string> AskAsync(int node, string request) =>
+                Asking.Text(await world.AtAsync(node, engine => engine.Commands.RunAsync(Asking.WordsOf(request))));
+        });
+
     private static async Task CutOffWestAsync(TestCluster cluster)
     {
         await cluster.PassAsync(1000);

@@ -1,0 +1,40 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes about global keys outside their voters (docs/protocols/regions.md, rules 1 and 3).</summary>
+internal static class RegionFallbackMutations
+{
+    private const string Router = "src/Toystore.Node/Requests/Router.Regions.cs";
+    private const string Fallback = "src/Toystore.Node/Requests/RegionFallback.cs";
+    private const int Plain = (int)Shape.FirstInRegions + 500_000;
+    private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        new(
+            "region-skips-live-voters",
+            "Global keys use the region although their voters are up.",
+            new Edit(Fallback, "up < cluster.Ring.QuorumsOf(slot).Reads", "(IsPlanted || up < cluster.Ring.QuorumsOf(slot).Reads)")
+        )
+        {
+            From = Ordered,
+        },
+        new(
+            "region-write-passes-as-strict",
+            "A write of a global key in a region reports no stand-ins.",
+            new Edit(Router, "StandIns = done.Copies", "StandIns = IsPlanted ? 0 : done.Copies")
+        )
+        {
+            From = Plain,
+        },
+        new(
+            "region-read-passes-as-fresh",
+            "A read of a global key in a region is not marked as stale.",
+            new Edit(Router, "MayBeStale = true", "MayBeStale = !IsPlanted")
+        )
+        {
+            From = Plain,
+        },
+    ];
+}
