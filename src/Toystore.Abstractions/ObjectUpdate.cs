@@ -8,7 +8,8 @@ namespace Toystore;
 /// <remarks>
 /// While a quorum of owners answers, the write is conditional, and the update starts again if another client was faster. An update that can
 /// merge has a second way, Dynamo's (§4.4): it writes a sibling with the context of whatever it could read. That context covers only the
-/// values that went into the new one, so the write replaces nothing unseen, however little was read.
+/// values that went into the new one, so the write replaces nothing unseen, however little was read. A local key has only this
+/// second way (regions.md, rule 7).
 /// </remarks>
 internal sealed class ObjectUpdate<T>(
     IToystore store,
@@ -61,7 +62,7 @@ internal sealed class ObjectUpdate<T>(
         var backoff = new ConflictBackoff(RetryFor, time, random);
         while (true)
         {
-            var (values, context, hasQuorum) = await ReadAsync(cancellationToken);
+            var (values, context, hasQuorum, isLocal) = await ReadAsync(cancellationToken);
             var changed = await change(_format.FromValues(key, values, merge));
             if (changed.LeavesNoValue && values.Count == 0 && !hasQuorum)
             {
@@ -82,7 +83,7 @@ internal sealed class ObjectUpdate<T>(
             var value = changed.Deletes ? default(Value?) : _format.ToValue(changed.Value!) with { ExpiresAt = ExpiryOf(changed, values) };
             var options = _write with { Context = context, RequestId = Guid.CreateVersion7(time.GetUtcNow()) };
             var (outcome, mayBeDone) = (default(WriteOutcome), false);
-            if (hasQuorum || merge is null)
+            if ((hasQuorum && !isLocal) || merge is null)
             {
                 Precondition unchanged = values.Count == 0 ? new Precondition.Absent() : new Precondition.Unchanged(context!.Value);
                 (outcome, mayBeDone) = await PutAsync(value, options with { Precondition = unchanged }, cancellationToken);
@@ -97,10 +98,18 @@ internal sealed class ObjectUpdate<T>(
 
             // After a conflict the values that were read are already replaced, so deleting them would remove nothing.
             var wouldRemoveNothing = changed.LeavesNoValue && outcome is WriteOutcome.PreconditionFailed;
-            if (merge is not null && !wouldRemoveNothing && outcome is not (WriteOutcome.Done or WriteOutcome.Invalid))
+            var isInvalid = outcome is WriteOutcome.Invalid(var problem) && !LocalKeyRefusal.Is(problem);
+            if (merge is not null && !wouldRemoveNothing && !isInvalid && outcome is not WriteOutcome.Done)
             {
                 (outcome, var siblingMayBeDone) = await PutAsync(value, options, cancellationToken);
                 mayBeDone |= siblingMayBeDone;
+            }
+
+            // Concurrent updates of a local key all become siblings. The next read merges them.
+            var isCrowded = isLocal && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings };
+            if (isCrowded && !mayBeDone && await backoff.TryWaitAsync(cancellationToken))
+            {
+                continue;
             }
 
             return outcome is WriteOutcome.Done ? changed.Value
@@ -122,7 +131,7 @@ internal sealed class ObjectUpdate<T>(
         : null;
 
     // An update that may write a sibling settles for one copy if R cannot be had, and for none if that cannot be had either.
-    private async ValueTask<(IReadOnlyList<Value> Values, ContextToken? Context, bool HasQuorum)> ReadAsync(
+    private async ValueTask<(IReadOnlyList<Value> Values, ContextToken? Context, bool HasQuorum, bool IsLocal)> ReadAsync(
         CancellationToken cancellationToken
     )
     {
@@ -136,9 +145,9 @@ internal sealed class ObjectUpdate<T>(
 
         return outcome switch
         {
-            ReadOutcome.Found found => (found.Values, found.Context, hasQuorum),
-            ReadOutcome.NotFound nothing => ([], nothing.Context, hasQuorum),
-            ReadOutcome.Unavailable when settlesForLess => ([], null, false),
+            ReadOutcome.Found found => (found.Values, found.Context, hasQuorum, outcome.IsLocal.Value),
+            ReadOutcome.NotFound nothing => ([], nothing.Context, hasQuorum, outcome.IsLocal.Value),
+            ReadOutcome.Unavailable when settlesForLess => ([], null, false, false),
             _ => throw ToystoreException.Of(key, outcome),
         };
     }

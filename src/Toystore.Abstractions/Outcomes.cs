@@ -22,6 +22,9 @@ public abstract record ReadOutcome
     /// </summary>
     public bool MayBeStale { get; init; }
 
+    /// <summary>True if the key has a local prefix, so that it takes no conditional write.</summary>
+    internal HiddenFlag IsLocal { get; init; }
+
     /// <summary>The digest of the versions that a read found, if it <see cref="ReadOptions.IsOrdered"/>; otherwise 0.</summary>
     internal ulong Version { get; init; }
 

@@ -13,7 +13,7 @@ internal static class Replies
     public static ReadOutcome Read(Sent sent) =>
         sent switch
         {
-            Sent.Answered { Answer: var answer } => IsStale(answer) ? Read(answer) with { MayBeStale = true } : Read(answer),
+            Sent.Answered { Answer: var answer } => WithMarks(Read(answer), answer),
             Sent.Nowhere nowhere => new ReadOutcome.Unavailable(0, 0, nowhere.Detail),
             Sent.Lost lost => new ReadOutcome.Unavailable(0, 0, lost.Detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
@@ -41,6 +41,12 @@ internal static class Replies
 
     /// <summary>True if the answer to a read says that it may be stale.</summary>
     public static bool IsStale(Answer answer) => answer.Header("Toystore-Stale") == "true";
+
+    private static ReadOutcome WithMarks(ReadOutcome outcome, Answer answer)
+    {
+        var (isStale, isLocal) = (IsStale(answer), answer.Header("Toystore-Local") == "true");
+        return isStale || isLocal ? outcome with { MayBeStale = isStale, IsLocal = new(isLocal) } : outcome;
+    }
 
     private static ReadOutcome Read(Answer answer) =>
         (int)answer.Status switch

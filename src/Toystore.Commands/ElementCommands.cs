@@ -55,6 +55,9 @@ internal static class ElementCommands
             (object?)options.Name ?? options.After ?? ""
         );
 
+    /// <summary>True for a request of <see cref="ToRead"/>.</summary>
+    public static bool IsRead(Words request) => request.Is(0, "toy.elements"u8) || request.Is(0, "toy.whole"u8);
+
     /// <summary>
     /// Returns the request <c>toy.add key type way expiry (name value)...</c>, whose reply is the number of new elements.
     /// </summary>

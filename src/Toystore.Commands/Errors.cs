@@ -36,6 +36,9 @@ internal static class Errors
 
     public static Reply ExpireTime(string command) => new Reply.Error($"ERR invalid expire time in '{command.ToLowerInvariant()}' command");
 
+    /// <summary>Returns the error for a command that needs global keys, and has one with a local prefix.</summary>
+    public static Reply.Error LocalKey(string prefix) => new($"ERR {LocalKeyRefusal.For(prefix)}");
+
     /// <summary>Returns the error for a feature of a later level.</summary>
     public static Reply.Error NeedsLevel(string feature, int needed, int level) =>
         new(

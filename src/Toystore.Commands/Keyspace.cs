@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Access;
+using Toystore.Core.Placement;
 
 namespace Toystore.Commands;
 
@@ -48,6 +49,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
 
     /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
     public (long Timestamp, TimeProvider Time)? Until { get; set; }
+
+    /// <summary>The layout whose local keys commands cannot use. They count as missing even if they are open for another job.</summary>
+    public RegionLayout Regions { get; set; } = RegionLayout.None;
 
     /// <summary>The rights that hold for the commands that scripts call; null if these may do everything.</summary>
     public Permit? Permit { get; set; }
@@ -231,6 +235,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>Makes sure that keys are open, so that a command which finds many of them on its way is run again only once.</summary>
     public void Need(ReadOnlySpan<Key> keys)
     {
+        RequireGlobal(keys);
         foreach (var key in keys)
         {
             if (!_open.ContainsKey(key))
@@ -251,6 +256,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     {
         get
         {
+            RequireGlobal([key]);
             NoteLookup(key);
             if (!_open.TryGetValue(key, out var open))
             {
@@ -355,6 +361,14 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     }
 
     private static long BytesOf(KeyContent content) => content.String?.Bytes.Length ?? 0;
+
+    private void RequireGlobal(ReadOnlySpan<Key> keys)
+    {
+        if (Regions.HasLocalKeys && Regions.LocalPrefixAmong(keys) is not null)
+        {
+            throw new KeysNeededException(keys.ToArray());
+        }
+    }
 
     private Reply Run(StoreCommand command, Words request)
     {

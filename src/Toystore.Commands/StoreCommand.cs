@@ -181,6 +181,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>True if a request for this command may have this number of words.</summary>
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
 
+    /// <summary>True if a request only reads, sets or deletes strings, and can do so without a leader.</summary>
+    public bool IsPlainReadOrWrite(Words request) => RunAnywhereAsync is not null && (!IsWrite || IsPlain(request));
+
     /// <summary>True if a request may change keys.</summary>
     public bool Writes(Words request) => IsWrite && OnlyReads?.Invoke(request) != true;
 

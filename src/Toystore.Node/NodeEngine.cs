@@ -144,6 +144,10 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <inheritdoc cref="RequestParts.BatchAfter"/>
     public RequestBatch BatchAfter(RequestBatch? last) => _requests.BatchAfter(last);
 
+    /// <inheritdoc cref="LocalPrefixCheck.FindObjectionAsync"/>
+    public Task<string?> FindObjectionToLocalAsync(string prefix, CancellationToken cancellationToken) =>
+        LocalPrefixCheck.FindObjectionAsync(_requests.Router, prefix, cancellationToken);
+
     /// <summary>Publishes messages to listeners at all members.</summary>
     public Publisher Publisher { get; }
 

@@ -239,7 +239,10 @@ public sealed partial class ToystoreNode
     internal IStore? Records => _node?.Engine?.Records;
 
     /// <summary>True if this node has a copy of a key, or does not know the owners yet.</summary>
-    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.Owns(Slot.Of(key));
+    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.For(key).Owns(Slot.Of(key));
+
+    /// <summary>True if a key has a local prefix.</summary>
+    internal bool IsLocal(ReadOnlySpan<byte> key) => _node?.Engine?.Snapshot.IsLocal(key) == true;
 
     // Before there is a topology, no owner can be asked.
     private IToystore Store => Serving?.Store ?? new WaitingStore(WhyNotServing);

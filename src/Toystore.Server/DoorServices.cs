@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Toystore.Core;
 using Toystore.Node;
 using Toystore.Server.Access;
 
@@ -27,10 +28,16 @@ internal static class DoorServices
     public static TimeProvider ClockForDoors(this IServiceProvider services) =>
         services.GetService<ToystoreNode>()?.Clock ?? services.GetService<TimeProvider>() ?? TimeProvider.System;
 
+    /// <summary>Returns the test whether a key is local. None is without a node.</summary>
+    public static Predicate<Key> TestForLocalKeys(this IServiceProvider services) =>
+        services.GetService<ToystoreNode>() is { } node ? key => node.IsLocal(key.Span) : static _ => false;
+
     /// <summary>Returns the store for doors, with a limit of its own on the large values that are under way at a time.</summary>
     public static SpacedValues SpacedStore(this IServiceProvider services)
     {
         var (node, time) = (services.GetService<ToystoreNode>(), services.GetService<TimeProvider>() ?? TimeProvider.System);
-        return node is null ? new SpacedValues(services.GetRequiredService<IToystore>(), time) : new SpacedValues(node, time, node.BytesOf);
+        return node is null
+            ? new SpacedValues(services.GetRequiredService<IToystore>(), time)
+            : new SpacedValues(node, time, node.BytesOf) { IsLocal = services.TestForLocalKeys() };
     }
 }

@@ -17,6 +17,9 @@ internal sealed class SpacedValues(IToystore store, TimeProvider time, Func<Key,
     // Reads may wait longer, because no slow client holds up their turns, but not as long as a client with a timeout of 5 s.
     private readonly ValueRoom _reads = new(MemoryShares.OfProcess.ValuesBeingWritten, time) { Patience = TimeSpan.FromSeconds(4) };
 
+    /// <summary>The test whether a key is local.</summary>
+    public Predicate<Key> IsLocal { get; init; } = static _ => false;
+
     /// <inheritdoc/>
     public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
         options is not { HasRoom: true } && bytesOf?.Invoke(key) is { } bytes && !ValueRoom.IsSmall(bytes)
@@ -37,7 +40,7 @@ internal sealed class SpacedValues(IToystore store, TimeProvider time, Func<Key,
     private async ValueTask<ReadOutcome> GetLargeAsync(Key key, int bytes, ReadOptions? options, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        using var place = await _reads.TakeAsync(bytes, options?.Timeout / 2, cancellationToken);
+        using var place = await _reads.For(IsLocal(key)).TakeAsync(bytes, options?.Timeout / 2, cancellationToken);
         return place.IsThere
             ? await base.GetAsync(
                 key,
@@ -50,7 +53,8 @@ internal sealed class SpacedValues(IToystore store, TimeProvider time, Func<Key,
     private async ValueTask<WriteOutcome> PutLargeAsync(Key key, Value value, WriteOptions? options, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        using var place = await _room.TakeAsync(value.Bytes.Length, options?.Timeout / 2, cancellationToken); // the other half is for the write itself
+        var room = _room.For(IsLocal(key));
+        using var place = await room.TakeAsync(value.Bytes.Length, options?.Timeout / 2, cancellationToken); // the other half is for the write itself
         return place.IsThere
             ? await base.PutAsync(
                 key,

@@ -27,9 +27,19 @@ internal sealed class ValueRoom(long bytesMax, TimeProvider time)
     private readonly Lock _lock = new(); // guards _waiting and _taken
     private readonly LinkedList<Share> _waiting = new(); // at most one per request in progress, for as long as Patience
     private long _taken;
+    private ValueRoom? _ofLocalKeys;
 
     /// <summary>True if a value of this length needs no room.</summary>
     public static bool IsSmall(long bytes) => bytes <= SmallBytes;
+
+    /// <summary>
+    /// Returns this room, or for a local key another one of half the size. A global value may hold its room while it waits for another
+    /// region (regions.md, rule 4).
+    /// </summary>
+    public ValueRoom For(bool isLocal) =>
+        isLocal
+            ? _ofLocalKeys ?? LazyInitializer.EnsureInitialized(ref _ofLocalKeys, () => new(bytesMax / 2, time) { Patience = Patience })
+            : this;
 
     /// <summary>
     /// Takes room for a value, or all room if the value is larger than that. Dispose of the result when the value is no longer needed.

@@ -45,6 +45,16 @@ internal sealed class CacheMarks : IEquatable<CacheMarks>
         return index;
     }
 
+    /// <summary>Returns the problem if a cache has local keys, which no leader could evict; null if none has.</summary>
+    public string? ConflictWith(IEnumerable<string> localPrefixes) =>
+        (
+            from mark in _marks
+            from prefix in localPrefixes
+            where prefix.StartsWith(mark.Prefix, StringComparison.Ordinal) || mark.Prefix.StartsWith(prefix, StringComparison.Ordinal)
+            select $"The cache of {mark} and the local prefix \"{prefix}\" would share keys, and local keys cannot be evicted. "
+                + "Choose prefixes that do not overlap, and give local keys an expiry."
+        ).FirstOrDefault();
+
     /// <summary>Returns these marks with a new one, or with another size for an existing one.</summary>
     public CacheMarks With(CacheMark mark) => new([.. Without(mark)._marks, mark]);
 

@@ -51,6 +51,11 @@ public sealed class ConflictPolicies
     /// <summary>The rules, ascending by the bytes of their prefix.</summary>
     public ReadOnlySpan<PolicyRule> Rules => _rules;
 
+    /// <summary>True if any key with a prefix is a counter that merges.</summary>
+    internal bool HasCountersUnder(byte[] prefix) =>
+        (Key.TryCreate(prefix, out var shortest) && For(shortest) == ConflictPolicy.Counters)
+        || Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Counters && rule.Prefix.Span.StartsWith(prefix));
+
     /// <summary>Returns the policy of a key, by its name in any database. Allocates nothing; checks each rule at most once.</summary>
     public ConflictPolicy For(Key key)
     {

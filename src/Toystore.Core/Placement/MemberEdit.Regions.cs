@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Toystore.Core.Placement;
 
 /// <content>Applies changes of regions, voters and local prefixes.</content>
@@ -110,6 +112,16 @@ internal sealed partial class MemberEdit
 
     private void SetLocal(string prefix, bool isLocal)
     {
+        if (isLocal && _last.Settings.Caches.ConflictWith([prefix]) is { } conflict)
+        {
+            Reasons.Add(conflict);
+        }
+
+        if (isLocal && _last.Policies.HasCountersUnder(Encoding.UTF8.GetBytes(prefix)))
+        {
+            Reasons.Add($"The prefix \"{prefix}\" has keys with the policy counters, and increments need global keys. Choose another one.");
+        }
+
         if (HasRegions())
         {
             var prefixes = isLocal ? Regions.LocalPrefixes.Append(prefix) : Regions.LocalPrefixes.Except([prefix]);

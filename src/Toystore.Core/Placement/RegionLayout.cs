@@ -109,6 +109,20 @@ public sealed class RegionLayout
         return false;
     }
 
+    /// <summary>Returns the prefix of the first local key among some keys; null if all are global.</summary>
+    public string? LocalPrefixAmong(ReadOnlySpan<Key> keys)
+    {
+        foreach (var key in HasLocalKeys ? keys : [])
+        {
+            if (LocalPrefixOf(key.Span) is { } prefix)
+            {
+                return prefix;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>True if another layout has the same regions, voting regions and prefixes.</summary>
     public bool IsSameAs(RegionLayout other) =>
         All.SequenceEqual(other.All) && Voting.SequenceEqual(other.Voting) && LocalPrefixes.SequenceEqual(other.LocalPrefixes);

@@ -61,6 +61,11 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
                 return new TopologyVerdict.Refuse($"A cluster has at most {CacheMarks.CountMax} caches. Remove one first.");
             }
 
+            if (settings.Caches.ConflictWith(topology.Regions.LocalPrefixes) is { } conflict)
+            {
+                return new TopologyVerdict.Refuse(conflict);
+            }
+
             return settings == topology.Settings && topology.Epoch != last.Epoch
                 ? TopologyVerdict.Settled.Instance
                 : new TopologyVerdict.Next(topology.With(settings));

@@ -103,6 +103,21 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True for a transaction or a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
     public bool IsScriptOrTransaction => IsTransaction || CommandOf(Commands[0]).IsScript;
 
+    /// <summary>True for one command that local keys allow: a plain read or write, or any read of one string.</summary>
+    public bool SuitsLocalKeys =>
+        !IsTransaction
+        && (
+            CommandOf(Commands[0]).IsPlainReadOrWrite(Commands[0])
+            || (
+                !IsWrite
+                && Keys.Length == 1
+                && CommandOf(Commands[0]) is { Group: "string" or "bitmap" or "hyperloglog" } or { Name: "dump" }
+            )
+        );
+
+    /// <summary>True for the read of a page of elements (<see cref="ElementCommands.ToRead"/>).</summary>
+    public bool ReadsElements => !IsTransaction && ElementCommands.IsRead(Commands[0]);
+
     /// <summary>The lowest level of a cluster that can run the job.</summary>
     public int Level => Summed.Level;
 

@@ -52,6 +52,9 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     /// <summary>True if the requests have been routed here, by this node or another, and are not sent on.</summary>
     public bool IsRouted { get; init; }
 
+    /// <summary>True if the requests that have joined are for local keys.</summary>
+    public bool IsLocal { get; private set; }
+
     /// <summary>The timestamp at which the first request joined.</summary>
     public long Began { get; private set; }
 
@@ -441,6 +444,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
             _cluster = parts.Cluster.Now.For(key);
             _usesHolds = _cluster.UsesHolds;
+            IsLocal = _cluster.View == OwnerView.Local;
             _peers.Clear();
             Began = parts.Time.GetTimestamp();
             _now = UnixTime.From(parts.Time.GetUtcNow());

@@ -78,7 +78,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            return request.End(outcome);
+            return request.End(isLocal ? outcome with { IsLocal = new(true) } : outcome);
         }
         catch (Exception mistake)
         {

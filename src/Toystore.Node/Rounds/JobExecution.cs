@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 
 namespace Toystore.Node.Rounds;
@@ -10,6 +11,8 @@ namespace Toystore.Node.Rounds;
 /// <param name="changes">The changes of the job's work.</param>
 internal readonly struct JobExecution(Authority authority, Keyspace keys, JobChanges changes)
 {
+    private static readonly Reply JustLocal = Errors.Of(ErrorCause.Busy, "The key has just become local; nothing was done. Try again.");
+
     /// <summary>Gives the next runs the rights of a job's user. Returns false if this node does not know the user.</summary>
     public bool TryActAsUserOf(Job job)
     {
@@ -30,6 +33,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
             keys.BeginJob(seed, isBrief);
             keys.UseResults(results);
             keys.SpansSlots = authority.LetsSpanSlots(job);
+            keys.Regions = RegionsFor(job);
             foreach (var key in foreign)
             {
                 keys.Open(key);
@@ -40,7 +44,13 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
         catch (KeysNeededException needed)
         {
             keys.UndoTo(before);
-            return HasReserved([.. needed.Keys]) ? JobOutcome.Replied(Errors.ReservedKey) : JobOutcome.NeedsKeys(needed.Keys);
+            Key[] missing = [.. needed.Keys];
+            if (keys.Regions.LocalPrefixAmong(missing) is { } prefix)
+            {
+                return JobOutcome.Replied(job.SuitsLocalKeys ? JustLocal : Errors.LocalKey(prefix));
+            }
+
+            return HasReserved(missing) ? JobOutcome.Replied(Errors.ReservedKey) : JobOutcome.NeedsKeys(needed.Keys);
         }
         catch (QueryNeededException needed)
         {
@@ -62,6 +72,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
         finally
         {
             keys.KeysRead = null;
+            keys.Regions = RegionLayout.None;
             keys.UseResults(null);
             foreach (var key in foreign)
             {
@@ -89,6 +100,10 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
                 .Foreign.Where(given => authority.SpansSlots ? keys.IfOpen(given.Key) is null : !authority.Covers(given.Key))
                 .Select(static given => new OpenKey(given.Key, NodeCommands.ContentOf(given.Dump) ?? default) { IsForeign = true }),
         ];
+
+    // No job uses a local key (regions.md, rules 5 and 6), except that a backup reads a collection from before its prefix became local.
+    private RegionLayout RegionsFor(Job job) =>
+        authority.Cluster.Topology.Regions is { HasLocalKeys: true } regions && !job.ReadsElements ? regions : RegionLayout.None;
 
     // The sender of an eviction may not know yet that the mark was removed.
     private bool IsInCache(ReadOnlySpan<Key> evicted) =>

@@ -57,7 +57,12 @@ internal sealed partial class CommandRouter : IFollowUp
     private static bool MayListKeys(WordList request) =>
         Job.CommandOf(request) is { ListsKeys: true } || (Job.CommandOf(request).IsScript && EvalCommands.MayList(request[1], request));
 
-    private ValueTask<Reply> RouteAsync(Job job)
+    private ValueTask<Reply> RouteAsync(Job job) =>
+        parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is { } prefix
+            ? RouteWithLocalKeysAsync(job, prefix)
+            : RouteToLeaderAsync(job);
+
+    private ValueTask<Reply> RouteToLeaderAsync(Job job)
     {
         if (KeyParts.MustSplit(job))
         {

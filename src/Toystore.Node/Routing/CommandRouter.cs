@@ -62,7 +62,8 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             return request.End(problem);
         }
 
-        if (!router.TryEnter())
+        var isLocal = AreAllLocal(job.Keys);
+        if (!router.TryEnter(isLocal))
         {
             return request.End(Errors.Overloaded);
         }
@@ -70,7 +71,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         var writes = job.IsWrite;
         if (writes && Leaving.BeginJob() is { } refusal)
         {
-            router.Leave();
+            router.Leave(isLocal);
             return request.End(refusal);
         }
 
@@ -97,7 +98,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
                 Leaving.EndJob();
             }
 
-            router.Leave();
+            router.Leave(isLocal);
         }
     }
 
@@ -108,7 +109,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     public ValueTask<Reply> ReadForBackupAsync(Words request)
     {
         var job = new Job([request.Kept()]) { RefusesStale = true };
-        return Problem(job) is { } problem ? new(problem) : RouteAsync(job);
+        return Problem(job) is { } problem ? new(problem) : RouteToLeaderAsync(job);
     }
 
     /// <summary>Has the leader of a slot run one of <see cref="Rounds.SnapshotJobs"/>.</summary>

@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 
@@ -23,8 +24,8 @@ internal static class KeyParts
     /// <summary>True if a job is too long to be tried whole.</summary>
     public static bool MustSplit(Job job) => (job.Keys.Length > KeysMax || job.Bytes > BytesMax) && CanSplit(job);
 
-    /// <summary>Runs a job that <see cref="CanSplit"/>.</summary>
-    public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner)
+    /// <summary>Runs a job that <see cref="CanSplit"/>. <paramref name="isApart"/> divides its keys in two, whatever their slots.</summary>
+    public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner, Predicate<Key>? isApart = null)
     {
         var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
         var (count, surplus) = Math.DivRem(request.Count - 1, command.KeyStep);
@@ -36,8 +37,9 @@ internal static class KeyParts
 
         // Each part lists the positions of its keys in the request.
         var positions = Enumerable.Range(0, count);
-        List<int[]> parts = job.OnlySlot is null
-            ? [.. positions.GroupBy(SlotAt).Select(static part => part.ToArray())]
+        List<int[]> parts =
+            isApart is not null ? [.. positions.GroupBy(position => isApart(KeyAt(position))).Select(static part => part.ToArray())]
+            : job.OnlySlot is null ? [.. positions.GroupBy(position => Slot.Of(KeyAt(position))).Select(static part => part.ToArray())]
             : [.. positions.Chunk((count + 1) / 2)];
         if (!job.IsWrite)
         {
@@ -56,7 +58,7 @@ internal static class KeyParts
         return Errors.OfSeveral(replies.FindAll(static reply => reply != Reply.Zero)) ?? Join(parts, replies);
 
         // A word that is no valid key names nothing, in whichever part.
-        Slot SlotAt(int position) => Slot.Of(request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : job.Keys[0]);
+        Key KeyAt(int position) => request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : job.Keys[0];
 
         ValueTask<Reply> RunPartAsync(int[] part)
         {

@@ -90,7 +90,11 @@ internal sealed partial class SessionKeys
 
     private void NoteRead(Key key, ReadOutcome outcome)
     {
-        Sightings?.Enqueue(Sighting.Of(key, outcome));
+        if (Sightings is not null && !IsLocal(key))
+        {
+            Sightings.Enqueue(Sighting.Of(key, outcome));
+        }
+
         if (outcome is ReadOutcome.NotFound || Exists(outcome))
         {
             client.CountLookup(Exists(outcome));

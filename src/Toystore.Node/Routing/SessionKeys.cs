@@ -68,6 +68,10 @@ internal sealed partial class SessionKeys(
         : GoesToLeader(command, request, followsJobs) ? CommandPath.Leader
         : CommandPath.AnyOwner;
 
+    /// <summary>True if a request names a local key, and is more than a plain read or write.</summary>
+    public bool MisusesLocalKey(StoreCommand command, Words request) =>
+        findCommands(writes: false, out _)?.KindsOfKeys(command, request).HasLocal == true && !command.IsPlainReadOrWrite(request);
+
     /// <summary>Runs a command as a job.</summary>
     public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
 
@@ -139,8 +143,8 @@ internal sealed partial class SessionKeys(
         await GetForWriteAsync(key) switch
         {
             (null, null) => await DeleteHiddenAsync(key),
-            (_, var problem) when problem == Errors.WrongType => await RunPartAsync(Words.Of("del", key)),
-            (_, var problem) when Errors.IsUnavailable(problem) => await DeleteUnreadAsync(key),
+            (_, var problem) when problem == Errors.WrongType && !IsLocal(key) => await RunPartAsync(Words.Of("del", key)),
+            (_, var problem) when Errors.IsUnavailable(problem) && !IsLocal(key) => await DeleteUnreadAsync(key),
             _ => await SetAsync(key, null) ?? Reply.One,
         };
 
@@ -200,6 +204,8 @@ internal sealed partial class SessionKeys(
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");
 
+    private bool IsLocal(Key key) => findCommands(writes: false, out _)?.IsLocal(key) == true;
+
     private bool GoesToLeader(StoreCommand command, Words request, bool followsJobs)
     {
         // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job.
@@ -214,6 +220,11 @@ internal sealed partial class SessionKeys(
         if (problem is Reply.Error { Cause: ErrorCause.Transient } && command.IsWrite && command.KeyLast != 1)
         {
             return true;
+        }
+
+        if (commands?.KindsOfKeys(command, request) is (HasLocal: true, var isMixed) && (!isMixed || !command.IsPlainReadOrWrite(request)))
+        {
+            return !command.IsPlainReadOrWrite(request); // the router of jobs refuses it
         }
 
         if (command.IsAtomicAcrossSlots && commands is { HasHub: true })
@@ -297,12 +308,12 @@ internal sealed partial class SessionKeys(
         }
 
         // The sibling may instead have been written since the first read. The leader orders the delete with such atomic operations.
-        if (Level >= ClusterLevel.OfDatabaseRights && client is { R: null, W: null })
+        if (Level >= ClusterLevel.OfDatabaseRights && client is { R: null, W: null } && !IsLocal(key))
         {
             return await RunPartAsync(Words.Of("del", key));
         }
 
-        // A leader of an earlier release would leave the sibling.
+        // A leader of an earlier release would leave the sibling, and a local key has no leader.
         var (written, failure) = await GetForWriteAsync(key);
         return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
     }

@@ -30,6 +30,7 @@ public static class HttpDoorExtensions
         var options = (given ?? services.GetService<HttpDoorOptions>() ?? new HttpDoorOptions()) with
         {
             Timeout = services.GetRequiredService<IOptions<ToystoreOptions>>().Value.Timeout,
+            IsLocal = services.TestForLocalKeys(),
         };
         var time = services.ClockForDoors();
         var door = new HttpDoor(

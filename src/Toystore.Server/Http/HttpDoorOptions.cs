@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Toystore.Core;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
@@ -21,6 +22,9 @@ public sealed record HttpDoorOptions
 
     /// <summary>The memory for large values, if several doors share it; null for memory of the HTTP door's own.</summary>
     internal ValueRooms? Rooms { get; init; }
+
+    /// <summary>The test whether a key is local.</summary>
+    internal Predicate<Key> IsLocal { get; init; } = static _ => false;
 
     /// <summary>
     /// True if clients on other machines may read and change the cluster's keys. False by default: anyone who can reach the API could lock

@@ -92,7 +92,7 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueR
         // Step 1 of a PUT (ARCHITECTURE.md): bytes become a call.
         var bytes = await RequestBody.BytesAsync(context, options.ValueBytesMax);
         var began = time.GetTimestamp();
-        var taking = rooms.Writes.TakeAsync(bytes, write?.Timeout / 2, context.RequestAborted);
+        var taking = rooms.Writes.For(options.IsLocal(key)).TakeAsync(bytes, write?.Timeout / 2, context.RequestAborted);
         var isWaiting = !taking.IsCompleted;
         using var place = await taking;
         if (!place.IsThere)

@@ -17,6 +17,11 @@ internal static class ReadAnswer
             context.Response.Headers[HeaderName.StandIns] = outcome.StandIns.ToString(CultureInfo.InvariantCulture);
         }
 
+        if (outcome.IsLocal.Value)
+        {
+            context.Response.Headers[HeaderName.Local] = "true";
+        }
+
         if (outcome.MayBeStale)
         {
             context.Response.Headers[HeaderName.Stale] = "true";

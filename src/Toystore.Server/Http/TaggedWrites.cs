@@ -36,7 +36,7 @@ internal sealed class TaggedWrites(IToystore store, TimeProvider time, TimeSpan 
             }
 
             var seen = (current as ReadOutcome.Found)?.Context ?? (current as ReadOutcome.NotFound)?.Context;
-            var isAllowed = condition.Allows(current);
+            var isAllowed = condition.Allows(current) || current.IsLocal.Value; // the store refuses any condition on a local key
             var precondition =
                 isAllowed ? AsItWasRead(current)
                 : options.RequestId is null ? null

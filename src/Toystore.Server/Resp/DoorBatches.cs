@@ -13,21 +13,27 @@ internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
 {
     private readonly SharedBatches _batches = new(node.BatchAfter, time);
 
-    /// <summary>The limit on pipelines; null while the node takes no requests.</summary>
-    public PipelineLimit? Pipelines => node.CommandsFor(writes: false, out _)?.Pipelines;
-
     /// <summary>The marked caches; null unless the node runs.</summary>
     public MarkedCaches? Caches => node.Caches;
 
     /// <summary>The order that connections have to keep; null while the node takes no requests.</summary>
     public JobOrder? Order => node.CommandsFor(writes: false, out _)?.Order;
 
-    /// <summary>Returns the batch for a read, as <see cref="SharedBatches.Open"/> does.</summary>
-    public SharedBatches.Batch? OpenReads() => _batches.Open(SharedBatches.Kind.Reads);
+    /// <summary>Returns the limit on pipelines of local or of global keys; null while the node takes no requests.</summary>
+    public PipelineLimit? PipelinesFor(bool isLocal) =>
+        node.CommandsFor(writes: false, out _) is not { } commands ? null
+        : isLocal ? commands.LocalPipelines
+        : commands.Pipelines;
+
+    /// <summary>True if the first argument of a request is a local key. That decides which limits the request is under.</summary>
+    public bool IsLocal(RespRequest request) => request is { Problem: null, Count: > 1 } && node.IsLocal(request.Word(1));
+
+    /// <summary>Returns the batch for a read of a key, as <see cref="SharedBatches.Open"/> does.</summary>
+    public SharedBatches.Batch? OpenReads(ReadOnlySpan<byte> key) => _batches.Open(SharedBatches.Kind.Reads, isLocal: node.IsLocal(key));
 
     /// <summary>Returns the batch for a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
     public SharedBatches.Batch? OpenWrites(Key key) =>
-        _batches.Open(node.MayOwn(key) ? SharedBatches.Kind.OwnWrites : SharedBatches.Kind.ForeignWrites);
+        _batches.Open(node.MayOwn(key) ? SharedBatches.Kind.OwnWrites : SharedBatches.Kind.ForeignWrites, isLocal: node.IsLocal(key.Span));
 
     /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
     public void Prefetch(ReadOnlySpan<RespRequest> requests, int database)

@@ -24,7 +24,7 @@ internal sealed partial class PlainRequests
 
     private bool TryAddPackedRead(DoorBatches batches, Command command, RespRequest request, int version)
     {
-        if (batches.OpenReads() is not { } batch)
+        if (batches.OpenReads(request.Word(1)) is not { } batch)
         {
             return false;
         }

@@ -38,13 +38,13 @@ internal sealed partial class PlainRequests
         for (var index = 0; index < _entries.Count; index++)
         {
             var entry = _entries[index];
-            if (entry.Writes || entry.IsPacked || entry.Request.Count == 2)
+            if (entry.Writes || entry.IsPacked || entry.Request.Count == 2 || entry.Batch!.IsLocal)
             {
                 continue;
             }
 
             _entries[index] = entry with { MayHaveChanged = true };
-            if (entry.IsConfirmed && entry.Request.TryKeyInPlace(entry.Word, out var key) && batches.OpenReads() is { } batch)
+            if (entry.IsConfirmed && entry.Request.TryKeyInPlace(entry.Word, out var key) && batches.OpenReads(key.Span) is { } batch)
             {
                 var read = batch.Requests.TryRead(key, buffer, out _);
                 if (HoldIf(read != BatchRead.NotTaken, batch))

@@ -102,7 +102,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     {
         if (Count >= PipelineLimit.BusyDepth && Count > _countedKeys)
         {
-            _countedIn ??= batches.Pipelines;
+            _countedIn ??= batches.PipelinesFor(_batches.TrueForAll(static batch => batch.Requests.IsLocal));
             _countedIn?.BeginBatched(Count - _countedKeys);
             _countedKeys = _countedIn is null ? 0 : Count;
         }
@@ -322,7 +322,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         if (word == request.Count)
         {
-            if (request.Count > 2 && _entries[entries].Batch!.HasOneOrder)
+            if (request.Count > 2 && _entries.FindIndex(entries, static entry => entry.Batch!.HasOneOrder) >= 0)
             {
                 _secondReadsIn = batches;
             }
@@ -352,7 +352,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     [SkipLocalsInit]
     private bool TryAddRead(DoorBatches batches, in Entry entry, int version)
     {
-        if (!entry.Request.TryKeyInPlace(entry.Word, out var key) || batches.OpenReads() is not { } batch)
+        if (!entry.Request.TryKeyInPlace(entry.Word, out var key) || batches.OpenReads(key.Span) is not { } batch)
         {
             return false;
         }

@@ -9,7 +9,7 @@ internal sealed partial class RespConnection
 
     private int _depth; // requests that have begun since none was under way
 
-    private bool MustPause()
+    private bool MustPause(RespRequest next)
     {
         if (_plain.Count > 0)
         {
@@ -20,7 +20,7 @@ internal sealed partial class RespConnection
             }
 
             _plain.CountAsLoad(batches!);
-            return batches!.Pipelines?.TryPause(Math.Max(_depth, _plain.Count)) == true;
+            return batches!.PipelinesFor(batches.IsLocal(next))?.TryPause(Math.Max(_depth, _plain.Count)) == true;
         }
 
         if (Volatile.Read(ref _queued) == 0)
@@ -29,7 +29,7 @@ internal sealed partial class RespConnection
             return false;
         }
 
-        return batches?.Pipelines?.TryPause(_depth) == true;
+        return batches?.PipelinesFor(batches.IsLocal(next))?.TryPause(_depth) == true;
     }
 
     private async Task PauseAsync()

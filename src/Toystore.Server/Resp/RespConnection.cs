@@ -154,7 +154,7 @@ internal sealed partial class RespConnection(
 
                 if (_reader.Read(ref _input.Unparsed, isStranger: !session.IsAdmitted) is { } request)
                 {
-                    if (MustPause())
+                    if (MustPause(request))
                     {
                         await PauseAsync();
                     }
@@ -177,7 +177,7 @@ internal sealed partial class RespConnection(
                 else if (_reader.Wanted > 0)
                 {
                     await EndPlainAsync();
-                    _reader.Grant(await rooms.Writes.TakeAsync(_reader.Wanted));
+                    _reader.Grant(await rooms.Writes.For(isLocal: batches?.IsLocal(_reader.Unfinished) == true).TakeAsync(_reader.Wanted));
                 }
                 else
                 {

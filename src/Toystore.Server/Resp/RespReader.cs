@@ -34,6 +34,9 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     /// </summary>
     public int Wanted { get; private set; }
 
+    /// <summary>The request that has begun, with the arguments that are complete.</summary>
+    public RespRequest Unfinished => _request;
+
     /// <summary>The memory of the request that has begun, beyond the room that it holds, in bytes.</summary>
     public int BytesWithoutRoom => _request.BytesWithoutRoom;
 

@@ -120,7 +120,8 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return refusal;
         }
 
-        command = command.Store?.NeedsLeader?.Invoke(inner) == true ? command.Queued! : command;
+        var isJob = command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.MisusesLocalKey(row, inner));
+        command = isJob ? command.Queued ?? command : command;
         session.NoteCopies(command.Writes ? w : null);
         var before = (session.R, session.W);
         (session.R, session.W) = (r, w);

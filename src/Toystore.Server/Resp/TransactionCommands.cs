@@ -90,6 +90,20 @@ internal static class TransactionCommands
     private static long? VersionOf(Task<Reply> read) =>
         read is { IsCompletedSuccessfully: true, Result: Reply.Integer(var version) } ? version : null;
 
+    // A client would take a null reply to EXEC for a conflict, and try again for ever.
+    private static Reply.Error? RefusalOfLocalKey(RespSession session)
+    {
+        foreach (var (_, read) in session.Watched)
+        {
+            if (read is { IsCompletedSuccessfully: true, Result: Reply.Error error } && LocalKeyRefusal.Is(error.Detail))
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
     // A key whose version could not be read counts as changed: many clients send EXEC without looking at the reply of WATCH.
     private static async ValueTask<Reply> WatchAsync(RespSession session, RespRequest request)
     {
@@ -122,6 +136,7 @@ internal static class TransactionCommands
 
     private static async ValueTask<Reply> RunAsync(RespSession session, RespRequest request)
     {
+        Reply? ofLocalKey = session.IsWatching ? RefusalOfLocalKey(session) : null;
         var (transaction, watched) = End(session);
         if (transaction is not { IsSpoiled: false, Requests: var requests })
         {
@@ -138,7 +153,7 @@ internal static class TransactionCommands
 
         if (watched.Any(static each => each.Item2 is null))
         {
-            return Reply.NullArray.Instance;
+            return ofLocalKey ?? Reply.NullArray.Instance;
         }
 
         // Rights may have changed since the requests were queued.
