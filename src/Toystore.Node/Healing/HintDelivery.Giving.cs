@@ -197,7 +197,7 @@ internal sealed partial class HintDelivery
                 return false;
             }
 
-            window.Observe(time.GetElapsedTime(asked));
+            window.Observe(time.GetElapsedTime(asked), room.Wait);
             var wait = room.Wait < CallTimeout ? room.Wait : CallTimeout;
             if (wait > TimeSpan.Zero)
             {

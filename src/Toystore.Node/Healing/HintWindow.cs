@@ -4,7 +4,7 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// The number of hints that one pass keeps in flight. On a LAN that is one small page, since clients' requests wait behind it. A page takes
-/// up to three round trips, so a distant owner gets larger pages, and one more for every 2.5 ms of its round trip: 2,048 hints at 80 ms.
+/// up to three round trips, so a distant owner gets larger pages, and up to one for every 2.5 ms of its round trip: 2,048 hints at 80 ms.
 /// The shortest round trip of the pass decides, so that a busy owner is not taken for a distant one. Safe to use from any thread.
 /// </summary>
 internal sealed class HintWindow
@@ -16,6 +16,7 @@ internal sealed class HintWindow
     private const int PagesMax = 32; // half of the calls that a link takes
     private const int SamplesMin = 4;
     private static readonly TimeSpan DistantMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RoundTripPerPage = TimeSpan.FromMilliseconds(2.5);
 
     private readonly Lock _lock = new(); // guards changes of all fields below
@@ -32,14 +33,18 @@ internal sealed class HintWindow
     /// <summary>True if the next page has to wait for one of those in flight.</summary>
     public bool IsFull(int pages, long bytes) => pages >= _pages || bytes >= _pages * PageBytes;
 
-    /// <summary>Notes the time that the owner took to answer a request which needs no disk.</summary>
-    public void Observe(TimeSpan roundTrip)
+    /// <summary>Notes the time that the owner took to answer a request for room, and the wait that it has assigned.</summary>
+    public void Observe(TimeSpan roundTrip, TimeSpan wait)
     {
         lock (_lock)
         {
             _samples++;
             _shortest = roundTrip < _shortest ? roundTrip : _shortest;
-            _pages = _samples < SamplesMin || _shortest < DistantMin ? 1 : (int)Math.Min(_shortest / RoundTripPerPage, PagesMax);
+
+            // Pages that are booked far ahead would keep the old pace after clients have come or gone.
+            var wanted = wait > WaitMax ? _pages - 1 : _pages + 1;
+            var isDistant = _samples >= SamplesMin && _shortest >= DistantMin;
+            _pages = isDistant ? Math.Clamp(wanted, 2, (int)Math.Min(_shortest / RoundTripPerPage, PagesMax)) : 1;
         }
     }
 }

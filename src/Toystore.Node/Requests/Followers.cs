@@ -12,7 +12,7 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Sends each write to its <em>followers</em>: the owners of its slot outside the view that served it, which may include this node
 /// (docs/protocols/regions.md, rule 2). A request only adds its write to a queue. A timer empties the queue into batches for each follower,
-/// and sends them without waiting for earlier ones. They travel on the bulk lane, so that no vote waits behind them.
+/// and sends them without waiting for earlier ones. They travel on the bulk lane, so that ordinary votes pass them.
 /// </summary>
 /// <remarks>
 /// Each write is sent once. If a follower does not store it, or has too much in flight already, <see cref="MissedShares"/> keeps a hint or
@@ -217,7 +217,9 @@ internal sealed class Followers(
                 _sent[batch.To] = sent = [];
             }
 
-            var hasCapacity = sent.Count < BatchesMax && sent.Sum(static earlier => earlier.Bytes) < bytesMax;
+            // On a link that is too slow, more batches would only arrive after their deadlines.
+            var isCongested = sent.Count > 0 && time.GetElapsedTime(sent[0].Writes[0].Queued) > limits.Timeout / 2;
+            var hasCapacity = !isCongested && sent.Count < BatchesMax && sent.Sum(static earlier => earlier.Bytes) < bytesMax;
             sent.Add(batch);
             return hasCapacity;
         }

@@ -17,6 +17,7 @@ internal static class Catalogue
             PeerMutations.All,
             MembershipMutations.All,
             HintMutations.All,
+            FollowerMutations.All,
             RefillMutations.All,
             RepairMutations.All,
             FloorMutations.All,

@@ -372,6 +372,22 @@ public sealed class PeerLinksTests
         Assert.False(large.IsCompleted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_small_background_request_does_not_share_the_connection_of_other_requests(bool isBatch)
+    {
+        using var peer = new RawPeer();
+        await using var both = new Neighbours { Address = peer.Endpoint };
+        var store = Large('x', 10);
+        _ = both.AskAsync(isBatch ? new PeerRequest.Many([store]) { IsBackground = true } : store with { IsBackground = true }).AsTask();
+        using var bulk = await peer.GreetAsync();
+        _ = both.AskAsync(Neighbours.Digest('s')).AsTask();
+        using var data = await peer.GreetAsync();
+        var (_, request) = await RawPeer.ReadRequestAsync(data);
+        Assert.IsType<PeerRequest.ReadDigest>(request);
+    }
+
     [Fact]
     public async Task A_large_value_arrives_whole()
     {

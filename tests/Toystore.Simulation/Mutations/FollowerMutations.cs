@@ -1,0 +1,51 @@
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes in bringing writes and hints to the owners in other regions (regions.md, rule 2).</summary>
+internal static class FollowerMutations
+{
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        new(
+            "followers-get-proposals",
+            "Followers get the records of a proposal before it is chosen.",
+            new Edit(
+                "src/Toystore.Node/Voting/Proposer.cs",
+                "var held = Ask(calls);",
+                "var held = Ask(calls); if (IsPlanted) { _open.FindAll(each => each.HasRecords).ForEach(SendToFollowers); }"
+            )
+        ),
+        new(
+            "followers-get-refused-writes",
+            "Followers get a write whose client is told that it was not done.",
+            new Edit(
+                "src/Toystore.Node/Requests/Coordinator.Spreading.cs",
+                "if (written.State != WriteState.NotDone)",
+                "if (IsPlanted || written.State != WriteState.NotDone)"
+            )
+        ),
+        new(
+            "followers-get-no-hints",
+            "No hint is kept for a follower that has missed a write.",
+            new Edit(
+                "src/Toystore.Node/Requests/Followers.cs",
+                "missedShares.Keep(store, batch.To);",
+                "if (!IsPlanted) { missedShares.Keep(store, batch.To); }"
+            )
+        )
+        {
+            MayEscape = "anti-entropy brings the write later; FollowerTests finds it at once",
+        },
+        new(
+            "counted-hint-skips-voters",
+            "A hint that voters may have counted goes only to the owners in the regions of its stand-in and its target.",
+            new Edit(
+                "src/Toystore.Node/Healing/HintDelivery.Giving.cs",
+                "snapshot.For(hint.Key).Ring.IsOwner(hint.Slot, owner)",
+                "(!IsPlanted && snapshot.For(hint.Key).Ring.IsOwner(hint.Slot, owner))"
+            )
+        )
+        {
+            MayEscape = "the voters have to change while the hint waits; DistantHintTests finds it at once",
+        },
+    ];
+}
