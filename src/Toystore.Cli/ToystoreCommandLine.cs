@@ -88,7 +88,7 @@ internal static class ToystoreCommandLine
                     ImportCommand.Create(shared, terminal),
                     ExportCommand.Create(shared, terminal),
                     BenchCommand.Create(shared, terminal),
-                    InitCommand.Create(terminal),
+                    InitCommand.Create(shared, terminal),
                     CertificatesCommand.Create(terminal),
                     ServeCommand.Create(shared, terminal, startNode),
                     DevCommand.Create(shared, terminal),

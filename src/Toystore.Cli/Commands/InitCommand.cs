@@ -1,13 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using Toystore.Cli.Init;
+using Toystore.Client;
 
 namespace Toystore.Cli.Commands;
 
-/// <summary><c>toystore init</c>: writes the files of a new cluster.</summary>
+/// <summary><c>toystore init</c>: writes the files of a new cluster, or of a region that joins one.</summary>
 internal static class InitCommand
 {
-    public static Command Create(Terminal terminal)
+    public static Command Create(SharedOptions shared, Terminal terminal)
     {
         var directory = new Argument<DirectoryInfo?>("DIR")
         {
@@ -62,6 +63,8 @@ internal static class InitCommand
             tls,
             force,
         };
+        var regions = new RegionFlags();
+        Array.ForEach(regions.All, command.Add);
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var questions = new Questions(terminal);
@@ -82,7 +85,13 @@ internal static class InitCommand
                 );
             }
 
-            var plan =
+            var plan = regions.Read(parsed, kind);
+            if (plan is not null && parsed.GetValue(hosts) is { Length: > 0 })
+            {
+                throw new UsageException("With regions, each --region lists its machines: omit --hosts.");
+            }
+
+            plan ??=
                 kind == InitKind.Systemd
                     ? await questions.AskAsync(
                         "The machines, as addresses or names that all of them can reach:",
@@ -103,12 +112,18 @@ internal static class InitCommand
             plan = parsed.GetValue(announce) is { } host ? plan.Announcing(host) : plan;
             plan = parsed.GetValue(space) is { } name ? plan.InNamespace(name) : plan;
             plan = plan with { UsesTls = parsed.GetValue(tls) };
-            await new InitFiles(parsed.GetValue(directory)?.FullName ?? Environment.CurrentDirectory).WriteAsync(
-                plan,
-                parsed.GetValue(force),
-                terminal,
-                cancellationToken
-            );
+            var path = parsed.GetValue(directory)?.FullName ?? Environment.CurrentDirectory;
+            if (parsed.GetValue(regions.Join) is { } member)
+            {
+                using var client = new ToystoreHttpClient(shared.ClientOptions(parsed, [JoiningRegion.MemberAt(member, plan.UsesTls)]));
+                var cluster = await client.TopologyAsync(cancellationToken);
+                await new JoiningRegion(path, terminal).WriteAsync(plan, cluster, parsed.GetValue(force), cancellationToken);
+            }
+            else
+            {
+                await new InitFiles(path).WriteAsync(plan, parsed.GetValue(force), terminal, cancellationToken);
+            }
+
             return ExitCode.Done;
         });
         return command;

@@ -31,7 +31,7 @@ internal static class FirstUser
 
     private static string Steps(InitPlan plan, string directory)
     {
-        var members = plan.Members.Take(NodesListed).ToList();
+        var members = plan.Members.Where(member => member.Region == plan.Members[0].Region).Take(NodesListed).ToList();
         var (http, redis) = plan.Entry;
         var forward = plan is { Kind: InitKind.Kubernetes, PublicHost: null }
             ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"

@@ -55,6 +55,20 @@ internal static class InitCertificates
         }
     }
 
+    /// <summary>Issues certificates for nodes that join, from the authority that the cluster has.</summary>
+    /// <exception cref="UsageException">The directory has no authority, a host is unsuitable, or a node has a certificate.</exception>
+    public static void Add(InitPlan plan, string path, DateTimeOffset now)
+    {
+        var folder = new CertificateFolder(path, now);
+        if (!File.Exists(folder.AuthorityFile))
+        {
+            throw new UsageException($"{folder.AuthorityFile} is missing. Name the directory that has the cluster's {Folder} folder.");
+        }
+
+        Check(plan);
+        folder.Make(Nodes(plan));
+    }
+
     private static List<(NodeId Id, string[] Hosts)> Nodes(InitPlan plan) =>
         [.. plan.Members.Select(member => (member.Id, (string[])[member.Peer.Host, .. CommonHosts(plan)]))];
 

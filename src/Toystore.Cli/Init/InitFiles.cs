@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
+using Toystore.Core.Placement;
 using Toystore.Storage;
 
 namespace Toystore.Cli.Init;
@@ -59,6 +61,32 @@ internal sealed class InitFiles(string directory)
             await WriteCertificatesAsync(plan, terminal);
         }
 
+        await WriteAndListAsync(files, listed, terminal, cancellationToken);
+        await terminal.Output.WriteLineAsync($"\n{run.Next}\n\n{client.Next}".TrimEnd());
+        await WarnAsync(plan, terminal);
+    }
+
+    /// <summary>Writes only the files of a run, replacing any that exist, then prints a list of them and the next steps.</summary>
+    public async Task WriteAsync(InitRun run, Terminal terminal, CancellationToken cancellationToken)
+    {
+        Directory.CreateDirectory(directory);
+        await WriteAndListAsync(run.Files, [.. run.Files.Select(static file => (file.Name, file.Purpose))], terminal, cancellationToken);
+        await terminal.Output.WriteLineAsync($"\n{run.Next}");
+    }
+
+    /// <summary>Returns a path as one word of a shell command, in quotes if it needs them.</summary>
+    public static string ShellWord(string path) =>
+        path.All(static letter => char.IsLetterOrDigit(letter) || letter is '/' or '.' or '-' or '_')
+            ? path
+            : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private async Task WriteAndListAsync(
+        IReadOnlyList<InitFile> files,
+        List<(string Name, string Purpose)> listed,
+        Terminal terminal,
+        CancellationToken cancellationToken
+    )
+    {
         foreach (var file in files)
         {
             await WriteAsync(file, cancellationToken);
@@ -71,16 +99,7 @@ internal sealed class InitFiles(string directory)
         {
             await terminal.Output.WriteLineAsync($"  {name.PadRight(width)}  {purpose}");
         }
-
-        await terminal.Output.WriteLineAsync($"\n{run.Next}\n\n{client.Next}".TrimEnd());
-        await WarnAsync(plan, terminal);
     }
-
-    /// <summary>Returns a path as one word of a shell command, in quotes if it needs them.</summary>
-    public static string ShellWord(string path) =>
-        path.All(static letter => char.IsLetterOrDigit(letter) || letter is '/' or '.' or '-' or '_')
-            ? path
-            : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     // In Kubernetes, `kubectl wait` does this job.
     private string StatusStep(InitPlan plan) =>
@@ -98,7 +117,19 @@ internal sealed class InitFiles(string directory)
             );
         }
 
-        if (plan.Hosts.Count < InitPlan.NodesDefault)
+        if (plan.Layout is { All.Count: > 1, Voting: [var home] })
+        {
+            await terminal.Error.WriteLineAsync(
+                $"Only {home} votes: if it is lost, its last writes and locks are lost with it. To avoid that, add --witness or --voters."
+            );
+        }
+
+        foreach (var region in plan.Layout.All.Where(region => plan.RegionOfHost.Count(name => name == region.Name) < region.Copies))
+        {
+            await terminal.Error.WriteLineAsync($"With fewer than three nodes, {region.Name} has no quorum while one is down.");
+        }
+
+        if (plan.Layout.IsEmpty && plan.Hosts.Count < InitPlan.NodesDefault)
         {
             await terminal.Error.WriteLineAsync("With fewer than three nodes, the cluster accepts no writes while one is down.");
         }
@@ -173,17 +204,27 @@ internal sealed class InitFiles(string directory)
               "redisMode": "standalone",
               "initialOrder": "all",
               "sentinelPort": {{plan.SentinelPort}},
-              "policies": [ { "prefix": "", "policy": "replace" } ],
+              "policies": [ { "prefix": "", "policy": "replace" } ],{{Layout(plan.Layout)}}
               "members": [
                 {{string.Join(
                 ",\n    ",
                 plan.Members.Select(member =>
-                    $$"""{ "id": "{{member.Id}}", "peer": "{{member.Peer}}", "http": "{{member.Http}}", "redis": "{{member.Redis}}" }"""
+                    $$"""{ "id": "{{member.Id}}",{{RegionProperty(member.Region)}} "peer": "{{member.Peer}}", "http": "{{member.Http}}", "redis": "{{member.Redis}}" }"""
                 )
             )}}
               ]
             }
             """;
+
+    private static string RegionProperty(string? region) => region is null ? "" : $" \"region\": \"{region}\",";
+
+    private static string Layout(RegionLayout layout) =>
+        ListProperty("votingRegions", layout.Voting)
+        + ListProperty("witnesses", [.. layout.All.Where(static region => region.IsWitness).Select(static region => region.Name)])
+        + ListProperty("localPrefixes", layout.LocalPrefixes);
+
+    private static string ListProperty(string name, IReadOnlyList<string> items) =>
+        items.Count == 0 ? "" : $"\n  \"{name}\": {JsonSerializer.Serialize(items)},";
 }
 
 /// <summary>The additional files for one kind of cluster, with instructions.</summary>

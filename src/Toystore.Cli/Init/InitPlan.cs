@@ -1,6 +1,7 @@
 using System.Globalization;
 using Toystore.Cli.Serve;
 using Toystore.Core;
+using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Init;
 
@@ -35,6 +36,15 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
     /// <summary>True if clients and peers must connect with TLS.</summary>
     public bool UsesTls { get; init; }
 
+    /// <summary>The regions, the ones that vote, and the local prefixes.</summary>
+    public RegionLayout Layout { get; init; } = RegionLayout.None;
+
+    /// <summary>The region of each host, in order; empty without regions.</summary>
+    public IReadOnlyList<string> RegionOfHost { get; init; } = [];
+
+    /// <summary>The number of the first host's node: above 1 for nodes that join a cluster.</summary>
+    public ulong FirstId { get; init; } = 1;
+
     /// <summary>The Kubernetes namespace, which is part of the pods' names for clients in other namespaces.</summary>
     public string Namespace { get; private init; } = "default";
 
@@ -50,13 +60,16 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
             .. Hosts.Select(
                 (host, index) =>
                     new ServeMember(
-                        new NodeId((ulong)index + 1),
+                        new NodeId(FirstId + (ulong)index),
                         MemberText.DefaultZone,
                         1,
                         new NodeAddress(host, 9101),
                         ForClients(index, port: 8101, nodePort: 30801),
                         ForClients(index, port: 7101, nodePort: 30701)
                     )
+                    {
+                        Region = RegionOfHost.ElementAtOrDefault(index),
+                    }
             ),
         ];
 

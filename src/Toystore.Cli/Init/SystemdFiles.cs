@@ -1,10 +1,12 @@
+using Toystore.Cli.Serve;
+
 namespace Toystore.Cli.Init;
 
 /// <summary>Creates a systemd unit template: the same file for all machines, started with the id of the member that runs there.</summary>
 internal static class SystemdFiles
 {
     private const string Unit = """
-        # A Toystore node. Its instance is its id in cluster.json: systemctl enable --now toystore@n1
+        # A Toystore node. Its instance is its id: systemctl enable --now toystore@n1
         [Unit]
         Description=Toystore node %i
         Wants=network-online.target
@@ -12,8 +14,8 @@ internal static class SystemdFiles
         StartLimitIntervalSec=0
 
         [Service]
-        ExecStart=/opt/toystore/toystore serve --config /etc/toystore/cluster.json --id %i --data /var/lib/toystore/%i{TLS}
-        EnvironmentFile=/etc/toystore/toystore.env
+        ExecStart=/opt/toystore/toystore serve{CONFIG} --id %i --data /var/lib/toystore/%i{TLS}
+        EnvironmentFile=/etc/toystore/toystore.env{ENV}
         User=toystore
         StateDirectory=toystore
         StateDirectoryMode=0700
@@ -36,29 +38,62 @@ internal static class SystemdFiles
 
     private const string CopyCertificates = """
 
-             Copy certs/ca.pem and the node's own two files (for n1: certs/n1.pem and certs/n1.key) into /etc/toystore.
+             Copy certs/ca.pem and the node's own two files (certs/ID.pem and certs/ID.key) into /etc/toystore.
              chown toystore /etc/toystore/n*.key
         """;
 
     public static InitRun Of(InitPlan plan) =>
-        new(
+        new([UnitOf(plan, " --config /etc/toystore/cluster.json", "")], Steps(plan, "cluster.json and toystore.env"));
+
+    /// <summary>Returns the files of the only region of a plan, whose nodes join the members at some addresses.</summary>
+    public static InitRun Joining(InitPlan plan, string addresses)
+    {
+        var region = plan.Layout.All[0];
+        return new(
             [
-                new InitFile(
-                    "toystore@.service",
-                    "the systemd unit, the same on all machines",
-                    Unit.Replace("{TLS}", Flags(plan), StringComparison.Ordinal)
-                ),
+                UnitOf(plan, plan.UsesTls ? " --ca=/etc/toystore/ca.pem" : "", "\nEnvironmentFile=/etc/toystore/%i.env"),
+                .. plan.Members.Select(member => SettingsOf(member, addresses)),
             ],
             $"""
+            First, add the region: toystore region add {region.Name}{(region.IsWitness ? " --witness" : "")}
+            {Steps(plan, "the node's .env file and the cluster's toystore.env")}
+            Then wait with `toystore cluster moves --watch`, and choose the regions that vote with `toystore region voters`.
+            """
+        );
+    }
+
+    private static InitFile UnitOf(InitPlan plan, string flags, string environment) =>
+        new(
+            "toystore@.service",
+            "the systemd unit, the same on all machines",
+            Unit.Replace("{CONFIG}", flags, StringComparison.Ordinal)
+                .Replace("{TLS}", Flags(plan), StringComparison.Ordinal)
+                .Replace("{ENV}", environment, StringComparison.Ordinal)
+        );
+
+    private static InitFile SettingsOf(ServeMember member, string addresses) =>
+        new(
+            $"{member.Id}.env",
+            $"the settings of the node on {member.Peer.Host}",
+            $"""
+            TOYSTORE_JOIN={addresses}
+            TOYSTORE_REGION={member.Region}
+            TOYSTORE_PEER={member.Peer}
+            TOYSTORE_HTTP={member.Http}
+            TOYSTORE_REDIS={member.Redis}
+            """
+        );
+
+    private static string Steps(InitPlan plan, string settings) =>
+        $"""
             Next, on each machine, as root:
               1. Install the runtime of ASP.NET Core 10, and copy {Program()} to /opt/toystore.
-                 Copy cluster.json and toystore.env into /etc/toystore, and toystore@.service into /etc/systemd/system.
+                 Copy {settings} into /etc/toystore, and toystore@.service into /etc/systemd/system.
               2. useradd --system --home-dir /var/lib/toystore --shell /usr/sbin/nologin toystore{(plan.UsesTls ? CopyCertificates : "")}
               3. systemctl daemon-reload, and start the node:
             {string.Join('\n', plan.Members.Select(member => $"       on {member.Peer.Host}: systemctl enable --now toystore@{member.Id}"))}
             Ports 6101, 7101, 8101 and 9101 must be open over TCP, and 9101 over UDP.
-            """
-        );
+            """;
 
     private static string Flags(InitPlan plan) =>
         plan.UsesTls

@@ -76,7 +76,7 @@ internal sealed class ClusterView(
             Level = snapshot.Topology.Level.Number,
             Settings = snapshot.HasOneOrder ? ClusterSetting.Describe(snapshot.Topology.Settings) : null,
             Caches = caches.Status(),
-            Layout = LayoutReport.Of(snapshot.Topology, members),
+            Layout = onlyNear ? null : LayoutReport.Of(snapshot.Topology, members),
             Upgrade = UpgradeOf(snapshot, answers),
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };

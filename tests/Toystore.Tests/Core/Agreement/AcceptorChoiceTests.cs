@@ -25,6 +25,22 @@ public sealed class AcceptorChoiceTests
         Assert.Equal(Numbers(expected), names.Select(name => name.Node.Value));
     }
 
+    [Theory]
+    [InlineData("eeewww", "e", "eee")]
+    [InlineData("eeeeeewww", "e", "eeeee")]
+    [InlineData("eeeeeewww", "we", "eewww")]
+    [InlineData("eeew", "ew", "eew")]
+    [InlineData("eeewwwnsss", "ewn", "eewwn")]
+    [InlineData("eeewn", "ewn", "ewn")]
+    [InlineData("eeewww", "ewn", "eeeww")]
+    [InlineData("www", "e", "www")]
+    public void Each_voting_region_gives_its_share_of_the_acceptors(string members, string voting, string expected)
+    {
+        var candidates = members.Select((region, index) => new Candidate(N((ulong)index + 1), "a", new DiskId(1)) { Region = $"{region}" });
+        var names = AcceptorChoice.Choose([Name(1), Name(2), Name(3)], candidates, [.. voting.Select(region => $"{region}")]);
+        Assert.Equal(expected, string.Concat(names.Select(name => members[(int)name.Node.Value - 1])));
+    }
+
     [Fact]
     public void A_member_with_an_unknown_disk_can_stay_an_acceptor_but_not_become_one() =>
         Assert.Equal(

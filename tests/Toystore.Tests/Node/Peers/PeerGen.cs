@@ -249,6 +249,7 @@ internal static class PeerGen
                 RedisEndpoint = redis,
                 Weight = weight,
                 Zone = zone,
+                Region = weight % 2 == 0 ? null : "east",
             }
     );
 
