@@ -51,7 +51,11 @@ internal sealed class NodeLifetime : IAsyncDisposable
             () => _up.IsCompletedSuccessfully ? _engine?.View : null,
             options.FreeBytesReserve,
             seams.Time
-        );
+        )
+        {
+            FindObjectionToLocal = (prefix, cancellationToken) =>
+                _up.IsCompletedSuccessfully ? _engine?.FindObjectionToLocalAsync(prefix, cancellationToken) : null,
+        };
     }
 
     /// <summary>The id of this node.</summary>

@@ -27,6 +27,11 @@ internal sealed class ClusterChanges(
     private readonly LevelChange _level = new(agreement, view, time);
     private readonly SettingChange _setting = new(agreement, new OperatorDecisions(agreement, time));
 
+    /// <summary>
+    /// Finds stored keys that keep a prefix from becoming local, and returns the reason or null. No task while the node starts.
+    /// </summary>
+    public Func<string, CancellationToken, Task<string?>?>? FindObjectionToLocal { get; init; }
+
     /// <inheritdoc/>
     public async ValueTask<ChangeReport> ChangeAsync(ChangeOrder order, CancellationToken cancellationToken = default)
     {
@@ -95,7 +100,9 @@ internal sealed class ClusterChanges(
                     null
                 );
             case ChangeOutcome.Made(var next):
-                return await ChangeAsync(order, changes, last, next, mustForce, cancellationToken);
+                return await ObjectionOfKeysAsync(changes[0], cancellationToken) is { } obstacle
+                    ? Refused(obstacle)
+                    : await ChangeAsync(order, changes, last, next, mustForce, cancellationToken);
             case var other:
                 throw new InvariantException($"an unknown outcome: {other}");
         }
@@ -192,6 +199,11 @@ internal sealed class ClusterChanges(
             return new ChangeReport(false, OperatorDecisions.Undecided, last.Epoch.ToString(), changes, plan);
         }
     }
+
+    private async Task<string?> ObjectionOfKeysAsync(ClusterChange change, CancellationToken cancellationToken) =>
+        change.What != "local" ? null
+        : FindObjectionToLocal?.Invoke(change.Prefix!, cancellationToken) is { } search ? await search
+        : "The node is starting, and cannot look for collections under the prefix. Ask another node.";
 
     // Runs again on a later topology if another change was decided first.
     private static ChangeOutcome Judge(Topology last, IReadOnlyList<ClusterChange> changes, ChangeOrder order)
