@@ -41,6 +41,7 @@ internal static class Catalogue
             WatchMutations.All,
             ClockMutations.All,
             RegionLayoutMutations.All,
+            RegionRefillMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -58,8 +58,9 @@ internal static class RegionWorld
     {
         const ChangeConsent Consent = ChangeConsent.CrowdedZones | ChangeConsent.StoppedForGood | ChangeConsent.LostWrites;
         var agreement = world.AgreementOf(node)!;
-        var outcome = await world.AtAsync(node, async _ => await agreement.ChangeAsync("A test's change.", Apply, CancellationToken.None));
-        Assert.Null(outcome.Problem);
+        var changing = world.AtAsync(node, async _ => await agreement.ChangeAsync("A test's change.", Apply, CancellationToken.None));
+        Assert.Same(changing, await Task.WhenAny(changing, world.Loop.PassAsync(TimeSpan.FromMinutes(1))));
+        Assert.Null((await changing).Problem);
 
         TopologyVerdict Apply(Edition edition) => TopologyVerdict.Of(edition.Topology.Change(changes, Consent));
     }
