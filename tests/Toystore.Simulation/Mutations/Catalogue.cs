@@ -41,6 +41,7 @@ internal static class Catalogue
             WatchMutations.All,
             ClockMutations.All,
             RegionLayoutMutations.All,
+            RegionFallbackMutations.All,
             RegionRefillMutations.All,
         }
             .SelectMany(all => all)
