@@ -66,7 +66,7 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
-        var view = snapshot.ForClientOf(call.From, read.Key, read.FallsBack);
+        var view = snapshot.ForClientOf(call.From, read.Key, fallsBack: false);
         return new PeerReply.Read(await requests.Coordinator.ReadAsync(view, read.Key, read.Options, call.Deadline, cancellationToken));
     }
 

@@ -129,7 +129,7 @@ internal sealed partial class Router
             var reply = await parts.Peers.CallAsync(
                 node,
                 snapshot.EpochOf(slot),
-                new PeerRequest.CoordinateRead(key, options) { FallsBack = snapshot.View == OwnerView.Fallback },
+                new PeerRequest.CoordinateRead(key, options),
                 until,
                 cancellationToken
             );

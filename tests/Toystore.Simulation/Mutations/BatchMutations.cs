@@ -366,7 +366,7 @@ internal static class BatchMutations
             new(
                 "single-outlives-its-deadline",
                 "A single write in a batch has the time of any request, whatever its client has given it.",
-                new Edit(Singles, "Kind.SingleWrites, deadline)", "Kind.SingleWrites, IsPlanted ? null : deadline)")
+                new Edit(Singles, "Kind.SingleWrites, deadline,", "Kind.SingleWrites, IsPlanted ? null : deadline,")
             )
             {
                 MayEscape = "clients give a write as long as its node does, or too little for a batch: SingleWritesTests has the case",

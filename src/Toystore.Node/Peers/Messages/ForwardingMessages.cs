@@ -11,9 +11,6 @@ internal abstract partial record PeerRequest
     /// <summary>Has a read coordinated for a client of the sender. Answered by <see cref="PeerReply.Read"/>.</summary>
     public sealed record CoordinateRead(Key Key, ReadOptions Options) : PeerRequest
     {
-        /// <summary>True if the key is to be served in the sender's region, although it is global (regions.md, rule 3).</summary>
-        public bool FallsBack { get; init; }
-
         internal override FrameType Type => FrameType.CoordinateRead;
 
         internal override long PayloadBound => Key.Length + 32;
@@ -24,14 +21,9 @@ internal abstract partial record PeerRequest
         {
             to.Key(Key);
             OutcomeCodec.Write(to, Options);
-            if (FallsBack)
-            {
-                to.Bool(true);
-            }
         }
 
-        internal static PeerRequest Parse(ref ByteReader from) =>
-            new CoordinateRead(from.Key(), OutcomeCodec.ReadOptions(ref from)) { FallsBack = !from.IsAtEnd && from.Bool() };
+        internal static PeerRequest Parse(ref ByteReader from) => new CoordinateRead(from.Key(), OutcomeCodec.ReadOptions(ref from));
     }
 
     /// <summary>
@@ -56,7 +48,7 @@ internal abstract partial record PeerRequest
                 _ => Plain,
             };
 
-        /// <inheritdoc cref="CoordinateRead.FallsBack"/>
+        /// <summary>True if the key is to be written in the sender's region, although it is global (regions.md, rule 3).</summary>
         public bool FallsBack { get; init; }
 
         /// <summary>True if the write may be carried out together with others.</summary>

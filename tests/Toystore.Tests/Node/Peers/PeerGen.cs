@@ -390,8 +390,8 @@ internal static class PeerGen
         Gen.Select(Key, Containers, Gen.ULong, (key, container, notice) =>
             (PeerRequest)new PeerRequest.Store(key, container, Durability.Os, TellHigher: false, Completes: false) { Notice = notice }
         ),
-        Gen.Select(Key, WriteOptions, Gen.Enum<WriteOrder>(), (key, options, order) =>
-            (PeerRequest)new PeerRequest.CoordinateWrite(key, null, options with { Order = order })
+        Gen.Select(Key, WriteOptions, Gen.Enum<WriteOrder>(), Gen.Bool, (key, options, order, fallsBack) =>
+            (PeerRequest)new PeerRequest.CoordinateWrite(key, null, options with { Order = order }) { FallsBack = fallsBack }
         ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
         Gen.Select(Gen.Int, Gen.Long, Gen.Byte, (hints, bytes, share) => (PeerRequest)new PeerRequest.AskRoom(hints, bytes, share))

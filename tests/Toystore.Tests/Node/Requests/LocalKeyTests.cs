@@ -4,7 +4,6 @@ using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Simulation.Worlds;
-using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
@@ -143,7 +142,7 @@ public sealed class LocalKeyTests
     public void A_request_of_a_node_that_has_missed_a_new_prefix_goes_on_as_a_local_one(string request, string reply) =>
         TestCluster.Run(Shape, async cluster =>
         {
-            cluster.Follow(cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.SetLocal("late/", true)), 0, 1, 2, 4, 5, 6);
+            cluster.Follow(WithLatePrefix(cluster, isLocal: true), 0, 1, 2, 4, 5, 6);
             foreach (var (from, to) in cluster.NodesIn("west").SelectMany(from => Enumerable.Range(0, 4).Select(to => (from, to))))
             {
                 cluster.Link(from, to).Rule = _ => from == 3 ? Passage.Deliver : Passage.Refuse;
@@ -175,6 +174,12 @@ public sealed class LocalKeyTests
 
             static string[] Merge(string[] one, string[] other) => [.. one.Union(other)];
         });
+
+    /// <summary>Returns the next topology, in which <c>late/</c> is local or global.</summary>
+    internal static Topology WithLatePrefix(TestCluster cluster, bool isLocal) =>
+        Assert
+            .IsType<ChangeOutcome.Made>(cluster.Nodes[0].Engine.Snapshot.Topology.Change([new TopologyChange.SetLocal("late/", isLocal)]))
+            .Next;
 
     /// <summary>Runs requests, which together must take less time than a message to the other region.</summary>
     internal static async Task WithinRegionAsync(TestCluster cluster, Func<Task> requests)

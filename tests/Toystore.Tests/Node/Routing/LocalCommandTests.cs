@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Requests;
 using Toystore.Tests.Node.Worlds;
@@ -106,8 +105,7 @@ public sealed class LocalCommandTests
             SetLocal(isLocal: false);
             Assert.Equal("300", await cluster.CallAsync(3, "scard late/set"));
 
-            void SetLocal(bool isLocal) =>
-                cluster.FollowAll(cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.SetLocal("late/", isLocal)));
+            void SetLocal(bool isLocal) => cluster.FollowAll(LocalKeyTests.WithLatePrefix(cluster, isLocal));
         });
 
     private static ValueTask<Reply> RunAsync(TestCluster cluster, string request) =>

@@ -1,0 +1,52 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes in the rules for local keys (docs/protocols/regions.md, rules 1, 4, 5 and 7).</summary>
+internal static class RegionLocalMutations
+{
+    private const string Requests = "src/Toystore.Node/Requests/";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. new Mutation[]
+        {
+            new(
+                "local-write-forwarded-to-voters",
+                "An owner coordinates a forwarded write of a local key among the voters.",
+                new Edit(
+                    "src/Toystore.Node/PeerService.Forwarded.cs",
+                    "CoordinateWriteAsync(view,",
+                    "CoordinateWriteAsync(IsPlanted && view.IsLocal(key.Span) ? snapshot : view,"
+                )
+            ),
+            new(
+                "batch-mixes-local-and-global",
+                "A local key joins a batch of global ones.",
+                new Edit(
+                    Requests + "RequestBatch.cs",
+                    "_cluster.For(key) == _cluster",
+                    "((IsPlanted && !IsLocal) || _cluster.For(key) == _cluster)"
+                )
+            ),
+            new(
+                "condition-on-local-key",
+                "The voters carry out a conditional write of a local key.",
+                new Edit(
+                    Requests + "Router.Forwarding.cs",
+                    "if (options.DependsOnValue && snapshot.View == OwnerView.Local)",
+                    "snapshot = IsPlanted && options.DependsOnValue ? snapshot.Voters : snapshot; if (options.DependsOnValue && snapshot.View == OwnerView.Local)"
+                )
+            ),
+            new(
+                "local-update-overwrites",
+                "An update of a local key replaces values that it has not read.",
+                new Edit(
+                    "src/Toystore.Abstractions/ObjectUpdate.cs",
+                    "var options = _write with",
+                    "var options = (IsPlanted && isLocal ? _write with { Policy = ConflictPolicy.LastWriteWins } : _write) with"
+                )
+            ),
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstInRegions + 500_000 }),
+    ];
+}
