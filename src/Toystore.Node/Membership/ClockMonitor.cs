@@ -30,6 +30,8 @@ internal sealed class ClockMonitor : IBackgroundJob
     private readonly HashSet<NodeId> _agreeing = []; // by their greetings
     private readonly HashSet<NodeId> _compared = [];
     private readonly HashSet<NodeId> _older = []; // their release reports no clock
+    private readonly TaskCompletionSource _firstVerdict = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _seeksFirstVerdict;
     private bool _hasWarned;
     private volatile bool _isStopped;
 
@@ -82,32 +84,20 @@ internal sealed class ClockMonitor : IBackgroundJob
     /// <remarks>The reading is of a hybrid clock, and of unknown age, so it cannot prove that a clock is wrong.</remarks>
     public async Task<bool> HearAsync(NodeId from, HybridTime reading)
     {
-        lock (_lock)
+        switch (Judge(from, reading))
         {
-            var (systemTime, trust) = _clock.Read();
-            if (trust.IsConfirmed)
-            {
+            case Greeting.Counts:
                 return true;
-            }
-
-            if ((UnixTime.From(systemTime) - reading.Physical).Duration() <= trust.Limit)
-            {
-                _agreeing.Add(from);
-                _clock.Judge(now =>
-                    now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now
-                );
-                return true;
-            }
-
-            if (_compared.Contains(from))
-            {
-                return true;
-            }
-
-            _clock.Judge(static now => now.InDoubt());
+            case Greeting.LacksMajority:
+                await AwaitFirstVerdictAsync();
+                break;
+            case Greeting.RaisesDoubt:
+                await CompareAsync();
+                break;
+            default:
+                throw new InvariantException("a greeting has one of three verdicts");
         }
 
-        await CompareAsync();
         return _clock.State != ClockState.Checking;
     }
 
@@ -119,9 +109,55 @@ internal sealed class ClockMonitor : IBackgroundJob
             _isStopped = true;
             _afterJump.Dispose();
             _next.Dispose();
+            _firstVerdict.TrySetResult();
         }
 
         return default;
+    }
+
+    private Greeting Judge(NodeId from, HybridTime reading)
+    {
+        lock (_lock)
+        {
+            var (systemTime, trust) = _clock.Read();
+            if (trust.IsConfirmed)
+            {
+                return Greeting.Counts;
+            }
+
+            if ((UnixTime.From(systemTime) - reading.Physical).Duration() <= trust.Limit)
+            {
+                _agreeing.Add(from);
+                trust = _clock.Judge(now =>
+                    now.State == ClockState.Trusted && _agreeing.Count >= Members / 2 ? now with { IsConfirmed = true } : now
+                );
+                if (trust.IsConfirmed)
+                {
+                    _firstVerdict.TrySetResult();
+                }
+
+                return _interval is null || _firstVerdict.Task.IsCompleted ? Greeting.Counts : Greeting.LacksMajority;
+            }
+
+            if (_compared.Contains(from))
+            {
+                return Greeting.Counts;
+            }
+
+            _clock.Judge(static now => now.InDoubt());
+            return Greeting.RaisesDoubt;
+        }
+    }
+
+    // A greeting lets this process take writes. Two clocks may be wrong alike, so the other members get their say first (rule 2).
+    private async Task AwaitFirstVerdictAsync()
+    {
+        if (!Interlocked.Exchange(ref _seeksFirstVerdict, true))
+        {
+            _ = CompareAsync();
+        }
+
+        await _firstVerdict.Task;
     }
 
     private async Task CompareAsync()
@@ -140,6 +176,7 @@ internal sealed class ClockMonitor : IBackgroundJob
             var trust = _clock.Judge(now => Verdict(now, answers));
             _compared.UnionWith(answers.Select(static answer => answer.From));
             _compared.UnionWith(_older);
+            _firstVerdict.TrySetResult();
             Announce(trust);
             Schedule(trust);
         }
@@ -207,6 +244,13 @@ internal sealed class ClockMonitor : IBackgroundJob
     {
         var interval = trust.State == ClockState.Trusted && trust.Dispute == TimeSpan.Zero ? _interval : IntervalInDoubt;
         _next.Change((interval * Math.Ceiling(Members / 10.0)) ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    private enum Greeting
+    {
+        Counts,
+        LacksMajority,
+        RaisesDoubt,
     }
 
     private sealed record Answer(NodeId From, ClockStatus Clock, long Sent, long Arrived);

@@ -4,6 +4,7 @@ using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -69,6 +70,34 @@ public sealed class WrongClockTests
             cluster.Heal();
             Assert.NotEqual("OK", await TakeAsync(cluster, 0, key));
             await AssertHeldAsync(cluster, key);
+        });
+
+    [Fact]
+    public void Two_nodes_that_start_ahead_and_meet_each_other_first_write_nothing_with_their_time() =>
+        Run(Regular with { Members = 5 }, async (cluster, _) =>
+        {
+            var key = cluster.KeyWhere(static owners => owners.Contains(0) && owners.Contains(1), "lww:");
+            await cluster.StopAsync(0);
+            await cluster.StopAsync(1);
+            SetClock(cluster, 3600, 0, 1);
+            foreach (var (wrong, right) in from wrong in Enumerable.Range(0, 2) from right in Enumerable.Range(2, 3) select (wrong, right))
+            {
+                cluster.Link(wrong, right).Delay = cluster.Link(right, wrong).Delay = static () => TimeSpan.FromMilliseconds(400);
+            }
+
+            var starting = Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1));
+            await cluster.PassAsync(300);
+            await cluster[0].PutAsync(key, TestCluster.Value("first"));
+            await starting;
+            cluster.Heal();
+            await cluster.PassAsync(5000);
+
+            await cluster.PutAsync(0, key, "second");
+            await cluster.PassAsync(1000);
+            AssertTime(cluster, 0, ClockState.Distrusted);
+            var stored = await cluster.Nodes[0].Store.Kept.GetAsync(StoreKey.Data(key), CancellationToken.None);
+            Assert.True(RecordFormat.TryDecode(StoreKey.Data(key), stored.Bytes, out var held, out var _));
+            Assert.True(held.LastWrite!.Dot.Time.Physical <= UnixTime.From(cluster.Time.GetUtcNow()));
         });
 
     [Fact]
