@@ -19,7 +19,13 @@ public sealed partial class PackageFeed : IAsyncLifetime
     /// <summary>
     /// A version that no earlier build had, as the README gives one to each pack: NuGet does not look again at a version it knows.
     /// </summary>
-    public static string Version { get; } = $"0.1.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}";
+    public static string Version { get; } = $"{Release}.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}";
+
+    /// <summary>The version of the newest release in the changelog.</summary>
+    public static string Release =>
+        File.ReadLines(Path.Combine(Dotnet.Repository, "CHANGELOG.md"))
+            .First(static line => line.StartsWith("## ", StringComparison.Ordinal))
+            .Split(' ')[1];
 
     private readonly string _root = Directory.CreateTempSubdirectory("toystore-packages-").FullName;
     private readonly int[] _ports = FreePorts.Take(3);

@@ -160,7 +160,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         await feed.DotnetAsync("tool", "install", "Toystore.Cli", "--version", PackageFeed.Version, "--tool-path", Root);
         Task<CommandResult> RunAsync(params string[] words) =>
             Keep(RunningProcess.Start(Path.Combine(Root, "toystore"), words)).EndAsync(Cancel);
-        Assert.StartsWith("0.1.0", (await RunAsync("--version")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.StartsWith(PackageFeed.Release, (await RunAsync("--version")).Expect(0).Output, StringComparison.Ordinal);
 
         var ports = FreePorts.Take(2);
         var (http, peer) = ($"127.0.0.1:{ports[0]}", $"127.0.0.1:{ports[1]}");
