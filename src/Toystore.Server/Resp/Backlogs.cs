@@ -13,7 +13,7 @@ namespace Toystore.Server.Resp;
 internal sealed class Backlogs(long bytesMax, ILogger logger)
 {
     private readonly ConcurrentDictionary<Backlog, bool> _open = new();
-    private readonly Lock _evicting = new();
+    private readonly Lock _evicting = new(); // one thread at a time chooses the backlogs to evict
     private long _bytes;
 
     /// <summary>The memory that all clients hold, in bytes.</summary>
