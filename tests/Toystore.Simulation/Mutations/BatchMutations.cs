@@ -93,7 +93,7 @@ internal static class BatchMutations
                     "AwaitsValues) = (null, null, null, false);",
                     "AwaitsValues) = (IsPlanted ? _cluster : null, null, null, false);"
                 ),
-                new Edit(Current, "ReferenceEquals(_now, begun) ? 0", "IsPlanted || ReferenceEquals(_now, begun) ? 0")
+                new Edit(Current, "ReferenceEquals(_now, begun.Voters) ? 0", "IsPlanted || ReferenceEquals(_now, begun) ? 0")
             ),
             new(
                 "batch-reads-before-settling",
