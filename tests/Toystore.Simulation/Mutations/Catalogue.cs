@@ -39,6 +39,7 @@ internal static class Catalogue
             OrderMutations.All,
             PipelineMutations.All,
             WatchMutations.All,
+            RegionClientMutations.All,
             ClockMutations.All,
             RegionLayoutMutations.All,
             RegionFallbackMutations.All,

@@ -138,6 +138,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                                 ? ClusterLevel.OfOneOrder - 1
                                 : life.Level,
                             SettingsToFound = world.Shape.Settings,
+                            Swim = world.Options.Membership.Over(world.Options.Network),
                         },
                         world.Options,
                         new NodeSeams(store, isBefore ? ReleaseBefore.On(network) : network, clock, chance.Fork("engine"), _log)

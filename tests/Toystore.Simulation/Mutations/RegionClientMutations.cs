@@ -1,0 +1,49 @@
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Simulation.Mutations;
+
+/// <summary>Mistakes about the groups that watches, listings and backups use (docs/protocols/regions.md, rules 1 and 15).</summary>
+internal static class RegionClientMutations
+{
+    private const string Node = "src/Toystore.Node/";
+
+    public static IReadOnlyList<Mutation> All { get; } =
+    [
+        .. new Mutation[]
+        {
+            new(
+                "watch-counts-any-region",
+                "A change is reported once W owners in any regions have noticed it.",
+                new Edit(
+                    Node + "Watching/WatchedOwners.cs",
+                    "cluster.Region is null || Counts(",
+                    "IsPlanted || cluster.Region is null || Counts("
+                ),
+                new Edit(Node + "Watching/Feed.Polling.cs", "owners.Contains(stream.Owner)", "(IsPlanted || owners.Contains(stream.Owner))")
+            ),
+            new(
+                "watch-covered-by-other-group",
+                "A stream covers slots in which its notices do not count.",
+                new Edit(Node + "Watching/WatchedOwners.cs", "if (cluster.Region is null)", "if (IsPlanted || cluster.Region is null)")
+            ),
+            new(
+                "listing-goes-by-voters",
+                "A listing takes local keys from the voters.",
+                new Edit(
+                    Node + "Requests/KeyLister.cs",
+                    "cluster.For(listed.Key).Ring",
+                    "(IsPlanted ? cluster : cluster.For(listed.Key)).Ring"
+                )
+            ),
+            new(
+                "backup-needs-only-its-region",
+                "A backup calls a slot whole although too few voters have answered.",
+                new Edit(
+                    Node + "Backup/SurveyFold.cs",
+                    "cluster.ViewsOf(request.Prefix.Span)",
+                    "IsPlanted ? [cluster.Local] : cluster.ViewsOf(request.Prefix.Span)"
+                )
+            ),
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstInRegions }),
+    ];
+}
