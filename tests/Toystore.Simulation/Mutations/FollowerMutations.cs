@@ -1,3 +1,5 @@
+using Toystore.Simulation.Worlds;
+
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>Mistakes in bringing writes and hints to the owners in other regions (regions.md, rule 2).</summary>
@@ -13,7 +15,10 @@ internal static class FollowerMutations
                 "var held = Ask(calls);",
                 "var held = Ask(calls); if (IsPlanted) { _open.FindAll(each => each.HasRecords).ForEach(SendToFollowers); }"
             )
-        ),
+        )
+        {
+            From = (int)Shape.FirstOrderedInRegions + 500_000,
+        },
         new(
             "followers-get-refused-writes",
             "Followers get a write whose client is told that it was not done.",
@@ -22,7 +27,10 @@ internal static class FollowerMutations
                 "if (written.State != WriteState.NotDone)",
                 "if (IsPlanted || written.State != WriteState.NotDone)"
             )
-        ),
+        )
+        {
+            From = (int)Shape.FirstInRegions + 500_000,
+        },
         new(
             "followers-get-no-hints",
             "No hint is kept for a follower that has missed a write.",
@@ -33,6 +41,7 @@ internal static class FollowerMutations
             )
         )
         {
+            From = (int)Shape.FirstInRegions + 500_000,
             MayEscape = "anti-entropy brings the write later; FollowerTests finds it at once",
         },
         new(
@@ -45,6 +54,7 @@ internal static class FollowerMutations
             )
         )
         {
+            From = (int)Shape.FirstChangingRegions + 500_000,
             MayEscape = "the voters have to change while the hint waits; DistantHintTests finds it at once",
         },
     ];

@@ -11,6 +11,7 @@ namespace Toystore.Tests.Node.Healing;
 public sealed class DistantHintTests
 {
     [Theory]
+    [Slow]
     [InlineData(false)]
     [InlineData(true)] // each hint is refused once, and sent again with the stamp
     public void At_least_5000_hints_a_second_reach_an_owner_that_is_80_ms_away(bool areBelowMark) =>
