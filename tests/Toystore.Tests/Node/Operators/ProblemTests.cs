@@ -166,6 +166,20 @@ public sealed class ProblemTests
         });
     }
 
+    [Theory]
+    [InlineData(3, 60, null)]
+    [InlineData(3, 61, ClusterProblem.LaggingRegion)]
+    [InlineData(2, 61, null)]
+    [InlineData(0, 61, ClusterProblem.UnreachableRegion)]
+    public void A_region_lags_only_if_all_its_members_answer(int up, double lag, string? kind)
+    {
+        var status = new ClusterStatus("", "", "n1", true, "", 3, 3, 2, 2, [])
+        {
+            Layout = new LayoutStatus([new RegionStatus("west", "follower", 3, up, 0, lag, "")], [], [], 0),
+        };
+        Assert.Equal(kind, Toystore.Node.Operators.ProblemRules.Find(status, default).SingleOrDefault()?.Kind);
+    }
+
     internal static async Task AssertNoneAsync(TestCluster cluster) =>
         Assert.Null((await cluster.Nodes[0].Engine.View.StatusAsync()).Problems);
 
