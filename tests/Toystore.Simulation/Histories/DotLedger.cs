@@ -35,6 +35,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     private readonly Dictionary<(int Holder, StoreKey Place), HeldRecord> _hints = [];
     private readonly Dictionary<Dot, List<Loss>> _hintLosses = [];
     private readonly Dictionary<(int Holder, Key Key), long> _keptUntil = [];
+    private readonly Dictionary<(int Holder, StoreKey Place), long> _keptSince = []; // in the world's time
     private readonly HashSet<(int Node, Key Key)> _damagedPlatters = [];
     private readonly HashSet<(int Node, Key Key)> _unknowing = [];
     private readonly HashSet<int> _replaced = [];
@@ -187,6 +188,9 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
 
     /// <summary>Returns the losses of hints that held a dot.</summary>
     public IReadOnlyList<Loss> HintLossesOf(Dot dot) => _hintLosses.GetValueOrDefault(dot) ?? [];
+
+    /// <summary>Returns the time since a hint was created. Later writes of its key do not renew it.</summary>
+    public TimeSpan AgeOfHint(int holder, StoreKey place) => TimeSpan.FromTicks(cluster.Loop.Now - _keptSince[(holder, place)]);
 
     /// <summary>True if anything is kept for an owner anywhere.</summary>
     public bool AnyHints => _hints.Count > 0;
@@ -452,6 +456,11 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         {
             Forget(node, place);
             return;
+        }
+
+        if (!_hints.ContainsKey((node, place)))
+        {
+            _keptSince[(node, place)] = cluster.Loop.Now;
         }
 
         _hints[(node, place)] = record;

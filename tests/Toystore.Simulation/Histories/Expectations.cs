@@ -28,8 +28,11 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     /// <summary>True for the reads of a backup. They ask stand-ins too, and meet every write that W members have.</summary>
     public bool AsksAllMembers { get; init; }
 
+    /// <summary>The region whose members a backup asks beside the voters (regions.md, rule 15).</summary>
+    public Group Near { get; init; }
+
     /// <summary>Returns the model for the requests that another group serves.</summary>
-    public Expectations In(Group other) => other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers };
+    public Expectations In(Group other) => other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers, Near = Near };
 
     /// <summary>
     /// The fact that makes a read by <paramref name="r"/> owners that begins at <paramref name="begin"/> know of a write; null if there is
@@ -189,7 +192,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     // A stand-in does not say what it has lost, and an owner is not given back what only stand-ins have beside it.
     private bool MeetAnywhere(Quorums quorums, Fact fact, int lost) =>
         fact.By is WriteOp { Outcome: WriteOutcome.Done { StandIns: > 0 } done } write
-            ? !write.MayHaveFallenBack
+            ? (!write.MayHaveFallenBack || history.Groups.RegionOf(write.Node) == Near)
                 && done.Copies >= quorums.Writes
                 && lost == 0
                 && !write.Dots.Exists(dot => ledger.LossesOf(dot).Count + ledger.HintLossesOf(dot).Count > 0)

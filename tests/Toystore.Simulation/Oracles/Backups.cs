@@ -27,7 +27,7 @@ internal sealed record BackupContent(ILookup<Key, BackupEntry> Entries, IReadOnl
 /// </remarks>
 internal sealed class Backups(IClusterUnderTest cluster, History history, ItemExpectations items, BankBackups bank)
 {
-    private readonly Expectations _expectations = new(history, history.Ledger, history.Clocks) { AsksAllMembers = true };
+    private readonly Expectations _expectations = new(history, history.Ledger, history.Clocks) { AsksAllMembers = true, Near = history.Groups.RegionOf(cluster.Backups?.Near ?? 0) };
 
     /// <summary>Returns the beginning of a backup that begins now.</summary>
     public BackupBegin Begin() => new(history.Tick(), TimeSpan.FromTicks(cluster.Loop.Now), bank.Answered());
@@ -149,7 +149,7 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
                 item.IsDone
                 && item.Adder!.End < begin.Moment
                 && !fields.Contains(item.Field)
-                && (items.MustKnow(item, read) || !items.WasAnyLost(item.Versions))
+                && (items.MustKnow(item, read) || !(items.WasAnyLost(item.Versions) || MayBeElsewhere(item.Adder)))
                 && !items.MayBeGone(item)
             )
             {
@@ -157,6 +157,10 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
             }
         }
     }
+
+    // A write that the voters lack may be only in its client's region, which a backup in another one does not ask (regions.md, rule 15).
+    private bool MayBeElsewhere(CommandOp write) =>
+        write.Holders == 0 && history.Groups.RegionOf(write.Node) != _expectations.Near;
 
     private static string NameOf(CollectionElement element) =>
         Encoding.ASCII.GetString((element.Value.IsEmpty ? element.Name : element.Value).Span);

@@ -46,7 +46,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
             return;
         }
 
-        if (cluster.Regions is { CutOff: not null } && MayHaveExpired(holder, owner, held))
+        if (cluster.Regions is { CutOff: not null } && MayHaveExpired(holder, owner, place))
         {
             return;
         }
@@ -76,12 +76,9 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
     }
 
     // Hints for another region end with their age limit. Anti-entropy then has to deliver their writes.
-    private bool MayHaveExpired(int holder, int owner, Container held) =>
+    private bool MayHaveExpired(int holder, int owner, StoreKey place) =>
         history.Groups.RegionOf(holder) != history.Groups.RegionOf(owner)
-        && held.Siblings.ToArray()
-            .All(sibling =>
-                cluster.WallClock(holder) - sibling.Dot.Time.Physical.ToDateTimeOffset() > LongCut.Day - (2 * cluster.ClockSkewMax)
-            );
+        && history.Ledger.AgeOfHint(holder, place) > LongCut.Day - cluster.ClockSkewMax;
 
     // The owner must have the hint's content. If it is a former owner, a write quorum of the current ones must have it, or hints for it.
     private void CheckThatOwnersHave(int holder, int owner, StoreKey place, Container held)
