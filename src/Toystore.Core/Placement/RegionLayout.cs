@@ -38,7 +38,9 @@ public sealed class RegionLayout
 
     private readonly byte[][] _prefixes;
 
-    /// <summary>Creates a layout, which is checked when it becomes part of a topology. Only the order of the voting regions matters.</summary>
+    /// <summary>
+    /// Creates a layout, which is checked when it becomes part of a topology. Only the order of the voting regions matters.
+    /// </summary>
     public RegionLayout(IEnumerable<Region> regions, IEnumerable<string> voting, IEnumerable<string> localPrefixes)
     {
         All = [.. regions.OrderBy(static region => region.Name, StringComparer.Ordinal)];
@@ -54,7 +56,9 @@ public sealed class RegionLayout
     /// <summary>The names of the regions that should vote, the home first. After a change, each slot follows when it has moved.</summary>
     public IReadOnlyList<string> Voting { get; }
 
-    /// <summary>The prefixes of the keys that are read and written in the client's region, ascending. They apply to all databases.</summary>
+    /// <summary>
+    /// The prefixes of the keys that are read and written in the client's region, ascending. They apply to all databases.
+    /// </summary>
     public IReadOnlyList<string> LocalPrefixes { get; }
 
     /// <summary>True if the cluster has no regions.</summary>

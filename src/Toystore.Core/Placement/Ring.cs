@@ -175,7 +175,9 @@ public sealed class Ring
     /// <summary>True if a member takes part in this ring's quorums, as an owner or as a stand-in.</summary>
     public bool Involves(NodeId node) => _indexes.TryGetValue(node, out var index) && (MayStandIn(index) || !_held[index].IsEmpty);
 
-    /// <summary>True if a node may keep a slot's writes for this ring's owners: it owns the slot in no group, and is in their regions.</summary>
+    /// <summary>
+    /// True if a node may keep a slot's writes for this ring's owners: it owns the slot in no group, and is in their regions.
+    /// </summary>
     public bool IsStandIn(Slot slot, NodeId node) =>
         _indexes.TryGetValue(node, out var index) && MayStandIn(index) && !Whole.IsOwner(slot, node);
 
