@@ -26,6 +26,11 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     /// <summary>True if the command would find nothing. False after any error, which is left to the command itself.</summary>
     public async Task<bool> FindsNothingAsync()
     {
+        if (parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is not null)
+        {
+            return false; // the reads would succeed, but the command is refused
+        }
+
         var reads = _awaited.Group is null
             ? _awaited.Keys.GroupBy(static key => Slot.Of(key)).Select(AreAbsentAsync)
             : _awaited.Keys.Select(IsDeliveredAsync);

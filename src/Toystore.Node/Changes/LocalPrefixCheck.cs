@@ -12,7 +12,7 @@ namespace Toystore.Node.Changes;
 /// </remarks>
 internal static class LocalPrefixCheck
 {
-    /// <summary>Returns the reason why a prefix cannot become local; null if there is none. Lists all of its keys in all databases.</summary>
+    /// <summary>Returns the reason why a prefix cannot become local; null if there is none. Lists its keys in all databases.</summary>
     public static async Task<string?> FindObjectionAsync(Router router, string prefix, CancellationToken cancellationToken)
     {
         for (var database = 0; database < Databases.Count; database++)
@@ -27,12 +27,18 @@ internal static class LocalPrefixCheck
                 var listed = await router.ListAsync(options, cancellationToken);
                 if (listed is not ListOutcome.Page { Keys: ListedKeys keys } page)
                 {
-                    return $"The prefix \"{prefix}\" could not be checked for collections. {ToystoreException.Of(listed).Message}";
+                    return Unchecked(ToystoreException.Of(listed));
                 }
 
                 foreach (var (key, _, _) in keys.Listed.Where(static each => each.Values == 0 || each.Container.Has(ValueKind.Collection)))
                 {
-                    if (await router.GetAsync(key, null, cancellationToken) is not (ReadOutcome.Found or ReadOutcome.NotFound))
+                    var read = await router.GetAsync(key, null, cancellationToken);
+                    if (read is ReadOutcome.Unavailable or ReadOutcome.Overloaded)
+                    {
+                        return Unchecked(ToystoreException.Of(key, read));
+                    }
+
+                    if (read is ReadOutcome.Invalid { IsCollection: true })
                     {
                         return $"The prefix \"{prefix}\" cannot become local: {Key.From(Databases.NameOf(key).ToArray())} in database {database} "
                             + "is a collection, which needs a global key. Rename or delete the collections, or choose a longer prefix.";
@@ -44,5 +50,7 @@ internal static class LocalPrefixCheck
         }
 
         return null;
+
+        string Unchecked(ToystoreException cause) => $"The prefix \"{prefix}\" could not be checked for collections. {cause.Message}";
     }
 }

@@ -42,6 +42,7 @@ internal static class Catalogue
             RegionClientMutations.All,
             ClockMutations.All,
             RegionLayoutMutations.All,
+            RegionLocalMutations.All,
             RegionRemovalMutations.All,
             RegionFallbackMutations.All,
             RegionRefillMutations.All,

@@ -103,7 +103,7 @@ public sealed class LocalPipelineTests : IAsyncLifetime
         await using var client = _server.Connect();
         await client.SendAsync("MULTI\r\nSET local/k 1\r\nEXEC\r\nWATCH local/k\r\nMULTI\r\nSET g 1\r\nEXEC\r\n");
         await ExpectAsync(client, "+OK", "+QUEUED", Refusal, Refusal, "+OK", "+QUEUED", Refusal);
-        await client.SendAsync("BLPOP local/q 0\r\nXREAD BLOCK 0 STREAMS local/s $\r\nTOY.CONSISTENCY 1 1 RENAME g local/k\r\n");
+        await client.SendAsync("BLPOP local/q 10\r\nXREAD BLOCK 10000 STREAMS local/s $\r\nTOY.CONSISTENCY 1 1 RENAME g local/k\r\n");
         await ExpectAsync(client, Refusal, Refusal, Refusal);
         await client.SendAsync("TOY.CONSISTENCY 1 1\r\nCOPY g local/k REPLACE\r\nMGET g local/k\r\n");
         await ExpectAsync(client, "+OK", Refusal, "[0 0]");

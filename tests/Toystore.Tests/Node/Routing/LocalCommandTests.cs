@@ -53,6 +53,15 @@ public sealed class LocalCommandTests
         });
 
     [Fact]
+    public void A_blocked_client_is_refused_when_its_key_becomes_local() => TestCluster.Run(Shape, async cluster =>
+        {
+            var waiting = cluster.Nodes[0].Engine.Commands.WaitAsync(Asking.WordsOf("blpop late/q 20"), new TaskCompletionSource().Task);
+            await cluster.PassAsync(100);
+            cluster.FollowAll(LocalKeyTests.WithLatePrefix(cluster, isLocal: true));
+            Assert.Equal(Errors.LocalKey("late/"), await waiting);
+        });
+
+    [Fact]
     public void Strings_are_read_set_and_deleted_within_the_region() =>
         TestCluster.Run(Shape, cluster => LocalKeyTests.WithinRegionAsync(cluster, async () =>
             {
