@@ -187,14 +187,15 @@ public sealed class RegionOrderTests
         });
 
     [Fact]
-    public void A_prefix_becomes_local_at_all_members_unless_it_has_a_collection() =>
-        RegionWorld.Run(new RegionPlan(), async world =>
+    public void A_prefix_becomes_local_at_all_members_unless_it_has_a_collection() => RegionWorld.Run(new RegionPlan(), async world =>
         {
             await world.AtAsync(0, static async node => await node.Commands.RunAsync(Words.Of("sadd", "jobs/set", "a")));
             await RefusesAsync(world, 3, new([new ClusterChange("local") { Prefix = "jobs/" }]), "jobs/set");
             await RefusesAsync(world, 3, new([new ClusterChange("global") { Prefix = "local/part/" }]), "would stay local");
             await OrderAsync(world, 3, new([new ClusterChange("local") { Prefix = "carts/" }]));
-            Assert.All(world.Nodes, static node => Assert.Equal(["carts/", "local/"], node.Engine!.Snapshot.Topology.Regions.LocalPrefixes));
+            Assert.All(world.Nodes, static node =>
+                Assert.Equal(["carts/", "local/"], node.Engine!.Snapshot.Topology.Regions.LocalPrefixes)
+            );
         });
 
     private static ChangeOrder Voters(params string[] regions) => new([new ClusterChange("voters") { Regions = regions }]);
