@@ -35,7 +35,7 @@ internal static class StatusTables
             new Text(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept{(status.Layout is null ? "" : " per region")}; as {status.Asked} sees it"
+                    $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept{(status.Layout is null ? "" : " in the home region")}; as {status.Asked} sees it"
                 )
             ),
         ]);

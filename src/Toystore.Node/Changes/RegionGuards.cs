@@ -5,7 +5,7 @@ namespace Toystore.Node.Changes;
 /// <summary>Finds the reasons against a change of regions that depend on who answers now (regions.md, rule 12).</summary>
 internal static class RegionGuards
 {
-    /// <summary>True if a change can only be made by forcing the topology: it removes a lost region, and the acceptors cannot decide.</summary>
+    /// <summary>True if a change has to force the topology: it removes a lost region, and the acceptors cannot decide.</summary>
     public static bool MustForce(ClusterChange change, TopologyReport now) =>
         change is { What: "remove-region", Lost: true } && !now.Decides;
 

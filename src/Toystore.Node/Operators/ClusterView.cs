@@ -59,7 +59,8 @@ internal sealed class ClusterView(
 
         cancellationToken.ThrowIfCancellationRequested();
         var wanted = snapshot.Topology.Quorums;
-        var kept = wanted.ForOwners(Math.Min(wanted.Copies, members.Count));
+        var atHome = snapshot.Topology.Members.ToArray().Count(member => member.Region == snapshot.Topology.Regions.Home);
+        var kept = wanted.ForOwners(Math.Min(wanted.Copies, atHome));
         var status = new ClusterStatus(
             snapshot.ClusterId.ToString(),
             snapshot.Epoch.ToString(),
@@ -343,7 +344,7 @@ internal sealed class ClusterView(
         var away = members.Where(member => !member.Reachable).Select(member => member.Id).ToList();
         var troubled = members.Where(member => member.Reachable && member.IsTroubled).Select(member => member.Id).ToList();
         var copies =
-            kept.Copies < wanted.Copies
+            kept.Copies < wanted.Copies && members.TrueForAll(static member => member.Region is null) // small regions are problems
                 ? $" It keeps {kept.Copies} of {wanted.Copies} copies, because it has {members.Count} member{(members.Count == 1 ? "" : "s")}."
                 : "";
         if (away.Count == 0 && troubled.Count == 0)
