@@ -22,6 +22,9 @@ public abstract class RealProcessTests : IAsyncDisposable
     /// <summary>Cancelled when the run is.</summary>
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    /// <summary>Further logs to show if the test fails.</summary>
+    protected virtual IEnumerable<string> LogFiles => [];
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -33,6 +36,7 @@ public abstract class RealProcessTests : IAsyncDisposable
                 .SelectMany(cluster => cluster.Nodes)
                 .Select(node => (node.Id, node.Text))
                 .Concat(_commands.Select(command => ($"process {command.Id}", command.Text)))
+                .Concat(failed ? LogFiles.Select(static file => (file, File.ReadAllText(file))) : [])
         )
         {
             if (failed)

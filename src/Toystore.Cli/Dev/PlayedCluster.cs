@@ -20,6 +20,12 @@ internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList
     /// <inheritdoc/>
     public IReadOnlyList<IReadOnlyList<string>> Sides => [.. Cluster.Sides.Select(side => side.Select(member => member.Id).ToList())];
 
+    /// <inheritdoc/>
+    public ILookup<string, string> Regions =>
+        Cluster
+            .Members.Where(static member => member.Region is not null)
+            .ToLookup(static member => member.Region!, static member => member.Id);
+
     private LocalCluster Cluster => new(layout, TimeProvider.System);
 
     /// <inheritdoc/>
@@ -30,6 +36,12 @@ internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList
 
     /// <inheritdoc/>
     public void Cut(IEnumerable<string> nodes) => Cluster.Cut(nodes);
+
+    /// <inheritdoc/>
+    public bool IsLinkCut(string one, string other) => DevFaults.Read(layout.FaultsFile).IsLinkCut(one, other);
+
+    /// <inheritdoc/>
+    public void SetLink(string one, string other, bool isCut) => Cluster.SetLink(one, other, isCut);
 
     /// <inheritdoc/>
     public void Heal() => Cluster.Heal();

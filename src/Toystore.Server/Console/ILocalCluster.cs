@@ -10,8 +10,17 @@ internal interface ILocalCluster
     /// <summary>The id of the node that serves this page.</summary>
     string Self { get; }
 
-    /// <summary>The ids of all nodes, grouped by which nodes still reach each other: a single group if the network is whole.</summary>
+    /// <summary>The ids of all nodes, grouped by the sides that <see cref="Cut"/> has made: a single group if there are none.</summary>
     IReadOnlyList<IReadOnlyList<string>> Sides { get; }
+
+    /// <summary>The ids of the nodes by region; empty if the cluster has no regions.</summary>
+    ILookup<string, string> Regions { get; }
+
+    /// <summary>True if the link between two regions is cut.</summary>
+    bool IsLinkCut(string one, string other);
+
+    /// <summary>Cuts or restores the link between two regions.</summary>
+    void SetLink(string one, string other, bool isCut);
 
     /// <summary>Returns a client that sends requests to one node only, whichever others that node reaches.</summary>
     IToystore StoreOf(string node);

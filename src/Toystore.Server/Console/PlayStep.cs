@@ -66,10 +66,25 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         "A lost disk",
         "docs/operations/troubleshooting#a-lost-disk"
     );
+    public static readonly PlayStep Linked = new(
+        "Every write reaches all regions. Add an item to the cart, then switch a link off.",
+        "Regions",
+        "docs/operations/regions"
+    );
+    public static readonly PlayStep Unlinked = new(
+        "A link is down. Each region keeps hints for the writes that the other misses. Add an item on each side, then switch the link on.",
+        "What a cut can lose",
+        "docs/operations/regions#choose-a-layout"
+    );
+    public static readonly PlayStep Cart = new(
+        "Keys under carts/ are local: each region reads and writes its own copies without waiting for another, and merges what arrives.",
+        "Local keys",
+        "docs/operations/regions#local-keys"
+    );
 
     /// <summary>All situations that are described.</summary>
     public static IReadOnlyList<PlayStep> All { get; } =
-    [Whole, Cut, Apart, Differing, Healing, Away, Siblings, Atomic, Sight, Delete, Join, Loss];
+    [Whole, Cut, Apart, Differing, Healing, Away, Siblings, Atomic, Sight, Delete, Join, Loss, Linked, Unlinked, Cart];
 
     /// <summary>Returns the situation that the cluster is in now.</summary>
     /// <param name="sides">The ids of the nodes, grouped by which nodes still reach each other.</param>

@@ -69,6 +69,50 @@ public sealed class PlayTests : LocalClusterTests
     }
 
     [Fact]
+    public async Task Somebody_switches_off_the_link_between_regions_and_fills_the_cart_on_both_sides()
+    {
+        await StartWithAsync(["--regions", "2", "--delay", "80ms", "--request-timeout", "5s"]);
+        await using var browser = await Browser.StartAsync();
+        var visit = await browser.OpenAsync(new Uri($"http://{Members()[0].Http}"), "");
+        await visit.SeesAsync(visit.Page.GetByRole(AriaRole.Row, new() { Name = "n4" }).GetByText("west"));
+        await visit.Page.GetByRole(AriaRole.Row, new() { Name = "n4" }).ScrollIntoViewIfNeededAsync();
+        await visit.TakePictureAsync("regions-overview");
+        await visit.FitsATelephoneAsync("regions-overview");
+
+        await visit.Page.GetByRole(AriaRole.Link, new() { Name = "Play" }).ClickAsync();
+        var link = visit.Page.GetByText("Link between east and west");
+        var west = visit.Page.GetByRole(AriaRole.Group, new() { Name = "Region west" });
+        await AddAsync("east", "tea");
+        await visit.SeesAsync(CartIn("west").GetByText("tea"));
+
+        await link.ClickAsync();
+        await visit.SeesAsync("It reaches n5, n6.");
+        await AddAsync("east", "milk");
+        await AddAsync("west", "sugar");
+        await visit.SeesAsync(west.GetByText("Lag: ").Filter(new() { HasText = " s" }));
+        Assert.Equal(0, await CartIn("west").GetByText("milk").CountAsync());
+        await visit.TakePictureAsync("regions-cut");
+        await visit.FitsATelephoneAsync("regions-cut");
+
+        await link.ClickAsync();
+        await visit.SeesAsync(CartIn("east").GetByText("sugar"));
+        await visit.SeesAsync(CartIn("west").GetByText("milk"));
+        await CartIn("west").GetByRole(AriaRole.Button, new() { Name = "Empty" }).ClickAsync();
+        await visit.SeesAsync(CartIn("east").GetByText("The cart is empty."));
+        await visit.SeesAsync(west.GetByText("Lag: none"));
+        Assert.Empty(visit.Complaints);
+
+        ILocator CartIn(string region) => visit.Page.GetByRole(AriaRole.Region, new() { Name = $"Cart in {region}" });
+
+        async Task AddAsync(string region, string item)
+        {
+            await CartIn(region).GetByLabel("Item").FillAsync(item);
+            await CartIn(region).GetByRole(AriaRole.Button, new() { Name = "Add" }).ClickAsync();
+            await visit.SeesAsync(CartIn(region).GetByText(item, new() { Exact = true }));
+        }
+    }
+
+    [Fact]
     public async Task The_Play_page_is_available_only_for_a_local_cluster()
     {
         await using var browser = await Browser.StartAsync();
