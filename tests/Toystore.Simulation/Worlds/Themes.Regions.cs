@@ -216,13 +216,14 @@ internal static partial class Themes
         };
     }
 
-    // Reads repair only their own group, so regions converge within a run only if anti-entropy is frequent.
+    // Reads repair only their own group, so regions converge within a run only if anti-entropy is frequent. Its cost grows with the
+    // square of the owners, so the quickest timings are slowed down.
     private static HealingTiming Distant(HealingTiming healing, TimeSpan delay) =>
         healing with
         {
             Margin = healing.Margin + (2 * delay),
-            BetweenExchanges = TimeSpan.FromSeconds(Math.Min(healing.BetweenExchanges.TotalSeconds * 2, 15)),
-            BetweenReports = TimeSpan.FromSeconds(Math.Min(healing.BetweenReports.TotalSeconds * 2, 15)),
+            BetweenExchanges = TimeSpan.FromSeconds(Math.Min(healing.BetweenExchanges.TotalSeconds * 3, 15)),
+            BetweenReports = TimeSpan.FromSeconds(Math.Clamp(healing.BetweenReports.TotalSeconds * 2, 1, 15)),
         };
 
     // Local keys share their slots with global ones, and so meet their votes, holds and batches.
@@ -234,6 +235,7 @@ internal static partial class Themes
     }
 
     // Regions are far apart, and everything within them is quick. Witnesses are left out, since they serve no local keys.
+    // Frequent surveys are too: two of them may change a stamp under one write, which then fails (floors.md, rule 9).
     private static Shape HealthyWithin(Shape shape, RegionPlan regions, Chance chance)
     {
         var far = regions with
@@ -243,7 +245,7 @@ internal static partial class Themes
             InNorth = regions.InNorth > 0 ? 3 : 0,
             Delay = TimeSpan.FromMilliseconds(40),
         };
-        var some = Stretch(shape, far, chance);
+        var some = Stretch(shape with { Healing = new Shape().Healing }, far, chance);
         return some with
         {
             FaultKinds = BetweenRegions,
