@@ -16,6 +16,10 @@ internal sealed partial class MemberEdit
         {
             NameFirstRegion(region);
         }
+        else if (HasOnlyLostOwners(region.Name))
+        {
+            Reasons.Add($"The region {region.Name} is being removed. Add it again when `toystore cluster moves --watch` has ended.");
+        }
         else if (Regions.Find(region.Name) is not { } existing)
         {
             Adopt(new RegionLayout([.. Regions.All, region], Regions.Voting, Regions.LocalPrefixes));
@@ -29,6 +33,10 @@ internal sealed partial class MemberEdit
             Reasons.Add($"The region {region.Name} exists, and is {(existing.IsWitness ? "a" : "no")} witness. Choose another name.");
         }
     }
+
+    // They would form the group of a new region with that name, and its move would wait for them for ever (moves.md, rule 8).
+    private bool HasOnlyLostOwners(string name) =>
+        Regions.Find(name) is null && _last.Owners.Nodes.ToArray().Any(id => _last.RegionOf(id) == name);
 
     private void NameFirstRegion(Region region)
     {

@@ -34,7 +34,7 @@ internal sealed class Progress
                 case MoveStage.ReadNew when InEachChangingGroup(slot, IsFenced):
                     _draft.Write(slot).Settle(_number);
                     break;
-                case MoveStage.ReadOld when LeadsElsewhere(slot):
+                case MoveStage.ReadOld when LeadsElsewhere(slot) && !IsFailingOver(slot):
                     _draft.Write(slot).CallOff(_number);
                     break;
                 case MoveStage.ReadOld when IsFilled(slot):
@@ -194,15 +194,23 @@ internal sealed class Progress
 
         foreach (var slot in byLosses.Reverse().SelectMany(slots => slots ?? []))
         {
-            var (owners, goal) = (_draft.Owners(slot), _draft.Goal(slot));
-            var isAnyAway = IsNewcomerAway(owners.All, goal.All) || IsNewcomerAway(owners.Voters, goal.Voters);
-            if (_movesInAll < _limits.InAll && Parties(owners.All, goal.All).All(HasRoom) && !isAnyAway)
+            var (owners, target) = (_draft.Owners(slot), TargetOf(slot));
+            var isAnyAway = IsNewcomerAway(owners.All, target.All) || IsNewcomerAway(owners.Voters, target.Voters);
+            if (_movesInAll < _limits.InAll && Parties(owners.All, target.All).All(HasRoom) && !isAnyAway)
             {
-                Count(owners.All, goal.All);
-                _draft.Write(slot).Begin(_number);
+                Count(owners.All, target.All);
+                _draft.Write(slot).Begin(target, _number);
             }
         }
     }
+
+    private OwnerList TargetOf(int slot)
+    {
+        var (survivors, goal) = (Failover.Survivors(_last, _draft.Owners(slot)), _draft.Goal(slot));
+        return survivors.IsEmpty || survivors.HasSameRoles(goal) ? goal : survivors;
+    }
+
+    private bool IsFailingOver(int slot) => Failover.Survivors(_last, _draft.Owners(slot)).HasSameRoles(_draft.Gaining(slot));
 
     private bool IsNewcomerAway(ReadOnlySpan<NodeId> from, ReadOnlySpan<NodeId> to)
     {

@@ -19,13 +19,14 @@ internal sealed class SlotRow
     /// <summary>The owners that the slot moves to, or has if it does not move.</summary>
     public OwnerList Heading => Stage == MoveStage.Settled ? Owners : Gaining;
 
-    /// <summary>Begins a move towards the goal: stage 1.</summary>
-    public void Begin(ulong number)
+    /// <summary>Begins a move to the goal, or to owners on the way there: stage 1.</summary>
+    public void Begin(OwnerList target, ulong number)
     {
         Invariant.Require(Stage == MoveStage.Settled && !Goal.IsEmpty, "a move begins where none is under way, towards a goal");
-        var gained = Goal.All.Count(id => !Owners.All.Contains(id));
-        (Gaining, Goal, Stage, Since) = (Goal, OwnerList.Empty, MoveStage.ReadOld, number);
+        var gained = target.All.Count(id => !Owners.All.Contains(id));
+        (Gaining, Stage, Since) = (target, MoveStage.ReadOld, number);
         Begun = [.. Begun, .. Enumerable.Repeat(number, gained)];
+        Want(Goal);
     }
 
     /// <summary>

@@ -152,10 +152,11 @@ internal sealed class FormerCopies(
         }
     }
 
-    // True if W owners of each of a group's sets have all of the slot, or all owners that are left.
+    // True if W owners of each of a group's sets have all of the slot, or all owners that are left. One set may be lost with its region.
     private bool IsGiven(Ring ring, Slot slot)
     {
         var placement = ring.Placement(slot);
+        var isAnyLeft = placement.All.ToArray().Any(owner => ring.Member(owner) is not null);
         return HasEnough(placement.Old, placement.OldQuorums.Writes) && HasEnough(placement.New, placement.NewQuorums.Writes);
 
         bool HasEnough(ReadOnlySpan<NodeId> set, int needed)
@@ -167,7 +168,7 @@ internal sealed class FormerCopies(
                 holders += ring.Member(owner) is not null && _confirmed.TryGetValue(owner, out var has) && has.Contains(slot) ? 1 : 0;
             }
 
-            return left > 0 && holders >= Math.Min(needed, left);
+            return isAnyLeft && holders >= Math.Min(needed, left);
         }
     }
 

@@ -124,6 +124,32 @@ public sealed class RegionTopologyTests
         AssertOwners("www", new Ring(topology).Voters);
     }
 
+    [Theory]
+    [InlineData("east", false, "www")]
+    [InlineData("east west", false, "www")]
+    [InlineData("east", true, "ww")]
+    public void A_failover_does_not_wait_for_new_copies(string voting, bool isLost, string voters)
+    {
+        var planned = Found(voting).After(new Replace(Moving.Id(5), In("west", 9), isLost));
+        var topology = planned.Step(planned.Nothing())!.After(Everything, new RemoveRegion("east", IsLost: true));
+        for (var step = 0; step < 3; step++)
+        {
+            topology = topology.Advance(topology.AllDone(), new MoveLimits(PerMember: 0, Slot.Count)) ?? topology;
+        }
+
+        AssertOwners(voters, new Ring(topology).Voters);
+        Assert.Equal(Slot.Count, new Ring(topology.Finish()).Voters.SlotsOf(Moving.Id(9)).Length);
+    }
+
+    [Fact]
+    public void A_lost_region_can_be_added_again_only_when_its_members_own_nothing()
+    {
+        var removed = Found("east").After(new RemoveRegion("west", IsLost: true));
+
+        Assert.Contains("is being removed", removed.Refusal(new AddRegion("west")), StringComparison.Ordinal);
+        Assert.NotNull(removed.Finish().After(new AddRegion("west")).Regions.Find("west"));
+    }
+
     [Fact]
     public void A_region_that_leaves_hands_its_group_to_the_voters_and_goes_with_its_last_member()
     {

@@ -3,6 +3,7 @@ using Toystore.Node.Changes;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Simulation.Worlds;
+using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
@@ -96,6 +97,51 @@ public sealed class VoterChangeTests
             Assert.Equal(next, await cluster.AskAsync(3, "incr n"));
         });
 
+    [Theory]
+    [InlineData("east", "2")]
+    [InlineData("east west", "3")]
+    public void West_takes_over_before_it_has_replaced_a_lost_member_of_its_own(string voting, string next) =>
+        Run(new RegionPlan(3, 4) { Voting = voting.Split(' ') }, async cluster =>
+        {
+            await LeaveOpenVoteAsync(cluster);
+            var owners = cluster.OwnersIn("west", "n");
+            Array.ForEach([0, 1, 2, owners[2]], cluster.Crash);
+            cluster.Heal();
+            var topology = cluster
+                .Nodes[owners[0]]
+                .Engine.Snapshot.Topology.After(
+                    ChangeConsent.LostWrites | ChangeConsent.StoppedForGood,
+                    new TopologyChange.RemoveRegion("east", IsLost: true),
+                    new TopologyChange.Remove(cluster.Nodes[owners[2]].Id)
+                );
+            for (var seconds = 0; seconds < 5; seconds++)
+            {
+                topology = await AdvanceAsync(cluster, topology, new MoveLimits(PerMember: 0, Slot.Count));
+            }
+
+            Assert.Equal(next, await cluster.AskAsync(owners[0], "incr n"));
+        });
+
+    // A gaining voter waits until no former copy is left (moves.md, rule 13), so the copy must not wait for the end of the move.
+    [Fact]
+    public void A_former_copy_is_handed_over_although_all_old_voters_are_lost() => Run(new RegionPlan(3, 4), async cluster =>
+        {
+            var owner = cluster.OwnersIn("west", "local/k")[0];
+            await cluster.PutAsync(owner, "local/k", "v", w: 3);
+            Array.ForEach(cluster.NodesIn("east"), cluster.Crash);
+            var former = cluster.Nodes[owner];
+            var topology = former.Engine.Snapshot.Topology.After(new TopologyChange.Leave(former.Id));
+            while (topology.Advance(topology.AllDone(), Moving.NoLimits) is { } next && next.Member(former.Id) is not null)
+            {
+                topology = next;
+            }
+
+            cluster.Nodes[3].Engine.Follow(topology);
+            Begin(cluster, new TopologyChange.RemoveRegion("east", IsLost: true));
+            await cluster.PassAsync(5000);
+            Assert.Equal(StoreReadStatus.Absent, (await former.Store.Kept.GetAsync(StoreKey.Data("local/k"), default)).Status);
+        });
+
     [Fact]
     public void The_plan_of_a_change_of_voters_moves_every_slot_and_no_copy() => Run(new RegionPlan(), cluster =>
         {
@@ -144,17 +190,23 @@ public sealed class VoterChangeTests
         return moving;
     }
 
-    // Advances the moves by what the nodes report, and fails after five seconds.
     private static async Task FinishAsync(TestCluster cluster, Topology topology)
     {
-        var running = cluster.Nodes.FindAll(static node => node.IsUp);
         for (var seconds = 0; !topology.IsSettled; seconds++)
         {
             Assert.True(seconds < 5, $"{topology.MovingCount} slots still move.");
-            await cluster.PassAsync(1000);
-            var merged = running.ToDictionary(static node => node.Id, static node => node.Engine.Known.Standing.Stayed);
-            topology = topology.Advance(topology.AllDone() with { Merged = merged }, Moving.NoLimits) ?? topology;
-            running.ForEach(node => node.Engine.Follow(topology));
+            topology = await AdvanceAsync(cluster, topology, Moving.NoLimits);
         }
+    }
+
+    // Advances the moves by what the nodes report after a second.
+    private static async Task<Topology> AdvanceAsync(TestCluster cluster, Topology topology, MoveLimits limits)
+    {
+        await cluster.PassAsync(1000);
+        var running = cluster.Nodes.FindAll(static node => node.IsUp);
+        var merged = running.ToDictionary(static node => node.Id, static node => node.Engine.Known.Standing.Stayed);
+        var next = topology.Advance(topology.AllDone() with { Merged = merged }, limits) ?? topology;
+        running.ForEach(node => node.Engine.Follow(next));
+        return next;
     }
 }
