@@ -24,14 +24,26 @@ internal sealed partial class MemberEdit
         {
             Adopt(new RegionLayout([.. Regions.All, region], Regions.Voting, Regions.LocalPrefixes));
         }
-        else if (existing.IsLeaving)
-        {
-            Reasons.Add($"The region {region.Name} is being removed. Add it again when its last member has left.");
-        }
-        else if (existing != region)
+        else if (existing.IsWitness != region.IsWitness)
         {
             Reasons.Add($"The region {region.Name} exists, and is {(existing.IsWitness ? "a" : "no")} witness. Choose another name.");
         }
+        else if (existing.IsLeaving)
+        {
+            CancelRemoval(existing);
+        }
+    }
+
+    private void CancelRemoval(Region region)
+    {
+        foreach (var member in Members.Where(member => member.Region == region.Name))
+        {
+            Stay(member.Id);
+        }
+
+        Adopt(
+            new RegionLayout([.. Regions.All.Except([region]), region with { IsLeaving = false }], Regions.Voting, Regions.LocalPrefixes)
+        );
     }
 
     // They would form the group of a new region with that name, and its move would wait for them for ever (moves.md, rule 8).

@@ -71,7 +71,7 @@ internal static class RegionProblems
             }
             else if (member.Phase == MemberPhase.Present && layout.Find(member.Region) is { IsLeaving: true })
             {
-                yield return $"{member.Id} cannot join or stay in {member.Region}, which is being removed.";
+                yield return $"{member.Id} cannot join or stay in {member.Region}, which is being removed. `toystore region add` cancels that.";
             }
         }
     }

@@ -41,7 +41,7 @@ public abstract record TopologyChange
     /// <summary>Replaces all conflict policies by these. (The lists are compared rule by rule.)</summary>
     public sealed record SetPolicies(IReadOnlyList<PolicyRule> Rules) : TopologyChange;
 
-    /// <summary>Adds a region, which nodes can then join. The first region consists of the present members, and votes.</summary>
+    /// <summary>Adds a region, or cancels its removal. The first region consists of the present members, and votes.</summary>
     public sealed record AddRegion(string Name, bool IsWitness = false) : TopologyChange;
 
     /// <summary>

@@ -163,6 +163,16 @@ public sealed class RegionTopologyTests
     }
 
     [Fact]
+    public void Adding_a_leaving_region_cancels_its_removal_so_that_it_can_take_over()
+    {
+        var planned = Found("east").After(new RemoveRegion("west", IsLost: false));
+        var kept = planned.Step(planned.Nothing())!.After(new AddRegion("west"));
+
+        Assert.Equal(0, kept.MovingCount);
+        AssertOwners("www", new Ring(kept.After(Everything, new RemoveRegion("east", IsLost: true)).Finish()).Voters);
+    }
+
+    [Fact]
     public void A_change_of_local_prefixes_changes_every_slot_and_applies_to_all_databases()
     {
         var next = Assert.IsType<ChangeOutcome.Made>(Found("east").Change([new SetLocal("seen/", IsLocal: true)])).Next;
