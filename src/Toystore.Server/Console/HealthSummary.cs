@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core.Placement;
 
 namespace Toystore.Server.Console;
 
@@ -38,7 +39,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         var away = status.Members.Where(member => !member.Reachable).ToList();
         foreach (var member in away)
         {
-            var lost = away.Count >= status.Copies;
+            var lost = status.Layout is null && away.Count >= status.Copies;
             findings.Add(
                 new Finding(
                     lost ? Weight.Bad : Weight.Warning,
@@ -48,7 +49,11 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             );
         }
 
-        if (away.Count > 0)
+        if (status.Layout is { } layout)
+        {
+            JudgeRegions(layout, findings);
+        }
+        else if (away.Count > 0)
         {
             var left = Math.Max(0, status.Copies - away.Count);
             findings.Add(
@@ -132,7 +137,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         var sentence = weight switch
         {
             Weight.Good =>
-                $"All is well: {(status.Members.Count == 1 ? "the one node is" : $"all {status.Members.Count} nodes are")} up, and every key has {status.Copies} {(status.Copies == 1 ? "copy" : "copies")}.",
+                $"All is well: {(status.Members.Count == 1 ? "the one node is" : $"all {status.Members.Count} nodes are")} up, and every key has {status.Copies} {(status.Copies == 1 ? "copy" : "copies")}{(status.Layout is null ? "" : " in each region that serves clients")}.",
             Weight.Busy => "All is well, and background work is in progress.",
             Weight.Warning => "Clients are served, but something needs attention.",
             _ => "Some requests may fail.",
@@ -148,6 +153,26 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             { Nodes: [var node] } => $"nodes/{node}",
             _ => "nodes",
         };
+
+    // Assumes the worst: that the members which are down own the same slot.
+    private static void JudgeRegions(LayoutStatus layout, List<Finding> findings)
+    {
+        var voting = new RegionLayout([], layout.Voting, []);
+        var voters = layout.Voting.Sum(voting.VotersIn);
+        var left = voters - layout.Regions.Sum(region => Math.Min(voting.VotersIn(region.Name), region.Members - region.MembersUp));
+        if (2 * left <= voters)
+        {
+            var text = $"Some global keys may have only {left} of {voters} voters within reach, which is too few for atomic operations.";
+            findings.Add(new Finding(Weight.Bad, text, "nodes"));
+        }
+
+        findings.AddRange(
+            from region in layout.Regions
+            where
+                layout.LocalPrefixes.Count > 0 && region is { Role: not "witness", MembersUp: > 0 } && region.Members - region.MembersUp > 1
+            select new Finding(Weight.Bad, $"Some local keys may have too few copies within reach in {region.Name}.", "nodes")
+        );
+    }
 
     private static void Judge(string id, NodeStatus node, List<Finding> findings)
     {

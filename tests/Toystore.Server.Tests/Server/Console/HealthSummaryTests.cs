@@ -31,6 +31,27 @@ public sealed class HealthSummaryTests
     }
 
     [Theory]
+    [InlineData("east", 3, nameof(Weight.Warning))]
+    [InlineData("east", 2, nameof(Weight.Bad))] // for the local keys of west
+    [InlineData("west", 3, nameof(Weight.Bad))]
+    [InlineData("east west", 1, nameof(Weight.Warning))]
+    [InlineData("east west", 3, nameof(Weight.Bad))]
+    [InlineData("west east north", 3, nameof(Weight.Warning))]
+    public void With_regions_the_severity_depends_on_which_of_them_vote(string voting, int downInWest, string weight)
+    {
+        var down = Enumerable.Range(4, downInWest).Select(i => Up($"n{i}") with { Reachable = false, Node = null });
+        var layout = new LayoutStatus(
+            [Region("east", 3), Region("north", 3), Region("west", 3 - downInWest)],
+            voting.Split(' '),
+            ["carts/"],
+            0
+        );
+        Assert.Equal(weight, HealthSummary.Of(Cluster([Up("n1"), .. down]) with { Layout = layout }, Settled).Weight.ToString());
+
+        static RegionStatus Region(string name, int up) => new(name, "voter", 3, up, 0, null, "");
+    }
+
+    [Theory]
     [InlineData(1, nameof(Weight.Warning))] // two copies left, and two are enough
     [InlineData(2, nameof(Weight.Bad))]
     public void The_severity_depends_on_how_many_nodes_are_down(int away, string weight)
