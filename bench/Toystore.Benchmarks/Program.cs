@@ -60,6 +60,8 @@ switch (args)
         return await EtcdComparison.RunAsync(Console.Out, args[1], rest is [var turns] ? int.Parse(turns, provider: null) : 3);
     case ["watch"]:
         return await WatchCosts.RunAsync(Console.Out);
+    case ["regions", .. var rest]:
+        return await RegionLatencies.RunAsync(Console.Out, rest);
     case ["failover"]:
         return await Failover.RunAsync(Console.Out);
     case ["collections", .. var rest]:
@@ -81,7 +83,7 @@ switch (args)
         return 0;
     default:
         Console.Error.WriteLine(
-            "dotnet run -c Release --project bench/Toystore.Benchmarks -- programs [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | soak [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
+            "dotnet run -c Release --project bench/Toystore.Benchmarks -- programs [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | soak [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | regions [--help] | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
         );
         return 2;
 }
