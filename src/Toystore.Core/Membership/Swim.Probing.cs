@@ -93,7 +93,13 @@ public sealed partial class Swim
         }
 
         Counts.ProbesFailed++;
-        _health.Add(_probe.Asked == 0 ? 1 : _probe.Silent);
+
+        // In a cut between regions most helpers are silent too. Self-doubt would then delay the verdicts that failover waits for.
+        if (IsNear(target.Node))
+        {
+            _health.Add(_probe.Asked == 0 ? 1 : _probe.Silent);
+        }
+
         _probe.End();
         if (target.IsLive)
         {

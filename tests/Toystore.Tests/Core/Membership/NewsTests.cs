@@ -18,6 +18,18 @@ public sealed class NewsTests
         Assert.Contains("alive n9 1.0", scene.Said());
     }
 
+    [Theory]
+    [InlineData(2, 4, MemberState.Suspect)]
+    [InlineData(2, 3, MemberState.Dead)]
+    [InlineData(5, 4, MemberState.Dead)]
+    public void Another_region_can_only_make_a_member_of_this_one_a_suspect(int accused, int by, MemberState state)
+    {
+        var scene = new Scene();
+        scene.Swim.IsNear = static node => node.Value <= 3;
+        scene.Receive(by, Say.Dead(accused, by));
+        Assert.Equal(state, scene.State(accused));
+    }
+
     [Fact]
     public void The_same_news_again_is_no_news()
     {
