@@ -52,17 +52,24 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
 
         HasManyReads = false;
         var answers = new List<(NodeId Member, SurveyAnswer Answer)>();
-        foreach (var peer in others.Where(static peer => peer.Standing != Standing.Away || peer.Call is { IsCompleted: true }))
+        foreach (var peer in others)
         {
-            var call = peer.Call!;
-            peer.Call = null;
-            if (await call is { } answer && answer.Shares.Length == set.All.Length)
+            if (peer is { Standing: not Standing.Away, IsFarFollower: false } or { Call.IsCompleted: true })
+            {
+                var call = peer.Call!;
+                peer.Call = null;
+                peer.Answer = await call;
+            }
+
+            if (peer.Answer is { } answer && answer.Shares.Length == set.All.Length)
             {
                 Array.ForEach(answer.Reads, read => set.Reads.Note(read.Key, read.At));
                 HasManyReads |= answer.ReadsNext - peer.ReadsFrom > RecentReads.LogLength / 16;
                 peer.ReadsFrom = answer.ReadsNext;
                 answers.Add((peer.Id, answer));
             }
+
+            peer.Answer = peer is { IsFarFollower: true, Answer: { } last } ? last with { Reads = [] } : null;
         }
 
         answers.Add((cluster.Self, AnswerOf(set, question))); // last, so that it knows the others' reads
@@ -155,9 +162,7 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
         }
 
         _assignedUnder = cluster;
-        _peers = cluster
-            .Topology.Members.ToArray()
-            .ToDictionary(static member => member.Id, member => _peers.GetValueOrDefault(member.Id) ?? new Peer(member.Id));
+        _peers = cluster.Topology.Members.ToArray().ToDictionary(static member => member.Id, member => PeerOf(member.Id, cluster));
         foreach (var peer in _peers.Values)
         {
             peer.Slots = new SlotSet();
@@ -178,9 +183,18 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
         }
     }
 
-    private sealed class Peer(NodeId id)
+    // A member of another region without voters has no share, only reads. Writers wait for surveys, so a survey does not wait for it.
+    private Peer PeerOf(NodeId member, ClusterSnapshot cluster)
+    {
+        var isFarFollower = !cluster.IsNear(member) && !cluster.Ring.Involves(member);
+        return _peers.TryGetValue(member, out var known) && known.IsFarFollower == isFarFollower ? known : new Peer(member, isFarFollower);
+    }
+
+    private sealed class Peer(NodeId id, bool isFarFollower)
     {
         public readonly NodeId Id = id;
+        public readonly bool IsFarFollower = isFarFollower;
+        public SurveyAnswer? Answer; // that of a far follower counts until its next one
         public Standing Standing;
         public SlotSet Slots = new();
         public long ReadsFrom;

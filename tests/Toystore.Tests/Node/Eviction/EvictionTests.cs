@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Eviction;
 using Toystore.Node.Peers.Messages;
+using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
@@ -39,6 +40,33 @@ public sealed class EvictionTests
         Run(Three with { Seams = static seams => seams with { CacheMemory = new(PoolBytes: 4000) } }, static cluster =>
             OverfillAsync(cluster)
         );
+
+    [Fact]
+    public void With_regions_one_copy_counts_and_eviction_keeps_up_with_writers_at_the_voters() =>
+        Run(ClusterShape.Of(new RegionPlan()), static async cluster =>
+        {
+            var began = cluster.Time.GetTimestamp();
+            await WriteAsync(cluster, "set c:# $", 4 * Fill);
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 2);
+            Assert.InRange(await LiveBytesAsync(cluster), 0, 1.2 * Size);
+            await cluster.PassAsync(3000);
+            Assert.InRange(await LiveBytesAsync(cluster), 0.75 * Size, Size);
+            Assert.InRange(Assert.Single(cluster.Nodes[3].Engine.Caches.Status()!).Bytes, 0.75 * Size, Size);
+        });
+
+    [Fact]
+    public void With_regions_a_read_far_from_the_voters_is_a_use() => Run(ClusterShape.Of(new RegionPlan()), static async cluster =>
+        {
+            await WriteAsync(cluster, "set c:first# $", 2);
+            await cluster.PassAsync(2000);
+            await WriteAsync(cluster, "set c:old# $", 3 * Fill / 4);
+            await cluster.PassAsync(2000);
+            await SendAsync(cluster, 3, "get c:first#", 0);
+            await cluster.PassAsync(2000);
+            await WriteAsync(cluster, "set c:new# $", Fill / 2);
+            await cluster.PassAsync(3000);
+            Assert.Equal(("1", "0"), (await cluster.CallAsync(0, "exists c:first0"), await cluster.CallAsync(0, "exists c:first1")));
+        });
 
     [Fact]
     public void Clocks_that_differ_change_nothing() => Run(Three, static cluster =>
