@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
+using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Changes;
 
 namespace Toystore.Tests.Node.Access;
@@ -129,6 +130,24 @@ public sealed class UserChangesTests
             Assert.Equal("True True True", Admitted());
 
             string Admitted() => $"{CallerAt(world[0], "ada").IsIn} {CallerAt(world[2], "ada").IsIn} {CallerAt(world[2], "till").IsIn}";
+        });
+
+    [Fact]
+    public void With_regions_users_stay_fresh_on_the_side_that_can_change_them_even_if_it_is_smaller() =>
+        AgreementWorld.Run(7, async world =>
+        {
+            var plan = new RegionPlan(3, 4);
+            world.AccessAge = TimeSpan.FromMinutes(1);
+            for (var node = 0; node < plan.Founders; node++)
+            {
+                await world.StartAsync(node, plan.Spread(world.Setup));
+            }
+
+            await world.PassAsync(20_000);
+            await OrderAsync(world, 0, Admin);
+            Array.ForEach(plan.NodesIn("east"), east => Array.ForEach(plan.NodesIn("west"), west => world.Cut(east, west)));
+            await world.PassAsync(65_000);
+            Assert.Equal((true, false), (CallerAt(world[0], "ada").IsIn, CallerAt(world[3], "ada").IsIn));
         });
 
     [Fact]

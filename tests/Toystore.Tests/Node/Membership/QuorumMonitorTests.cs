@@ -1,6 +1,7 @@
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Membership;
@@ -47,6 +48,21 @@ public sealed class QuorumMonitorTests
                 Assert.Equal((2, null), (monitor.Reachable, monitor.Problem));
             }
         );
+
+    [Fact]
+    public void Only_the_members_of_a_nodes_own_region_count() =>
+        TestCluster.Run(ClusterShape.Of(new RegionPlan(4, 3)), static async cluster =>
+        {
+            var engine = cluster.Nodes[4].Engine;
+            using var monitor = new QuorumMonitor(engine.Current, engine.Peers, cluster.Time);
+            cluster.Part(cluster.NodesIn("west"));
+            await cluster.PassAsync(5000);
+            Assert.Null(monitor.Problem);
+
+            cluster.Heal();
+            cluster.Part(5, 6);
+            Assert.StartsWith("This node reaches 1 of 3 members that serve its region", monitor.Problem, StringComparison.Ordinal);
+        });
 
     private static void Run(Func<TestCluster, QuorumMonitor, Task> scenario) =>
         TestCluster.Run(new ClusterShape(Members: 5), async cluster =>

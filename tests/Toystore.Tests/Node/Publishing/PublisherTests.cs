@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Publishing;
@@ -109,6 +110,33 @@ public sealed class PublisherTests
             Assert.Equal(4, (await publisher.CountAsync(ChannelKind.Channel, Bytes("*a*7"), [])).Count);
             var slow = Bytes($"*[{new string('b', 2000)}]");
             await Assert.ThrowsAsync<CommandException>(async () => await publisher.CountAsync(ChannelKind.Channel, slow, []));
+        });
+
+    [Fact]
+    public void A_message_reaches_all_regions_and_waits_for_others_only_without_a_listener_in_its_own() =>
+        TestCluster.Run(ClusterShape.Of(new RegionPlan()), async cluster =>
+        {
+            var far = new Listener();
+            cluster.Nodes[3].Listeners.Add(ChannelKind.Channel, Bytes("news"), far);
+            Assert.Equal(1, await PublishAsync(cluster, 0, "news", "first"));
+
+            cluster.Nodes[1].Listeners.Add(ChannelKind.Channel, Bytes("news"), new Listener());
+            Assert.Equal(1, await PublishAsync(cluster, 0, "news", "second"));
+            Assert.Equal(["news first"], far.Taken);
+            await cluster.PassAsync(50);
+            Assert.Equal(["news first", "news second"], far.Taken);
+        });
+
+    [Fact]
+    public void Scripts_are_sent_to_a_lost_region_without_waiting_for_it() =>
+        TestCluster.Run(ClusterShape.Of(new RegionPlan()), async cluster =>
+        {
+            cluster.LinksBetween("east", "west").ForEach(static link => link.Rule = static _ => Passage.LoseRequest);
+            var began = cluster.Time.GetTimestamp();
+            await cluster.Nodes[0].Engine.Scripts.LoadAsync(Bytes("return 1"));
+            await cluster.Nodes[0].Engine.Scripts.FlushAsync();
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 10);
+            Assert.Equal(5, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Scripts { Action: ScriptAction.Load }));
         });
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
