@@ -11,8 +11,8 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Counts the keys of the cluster without listing them. Owners report the number of keys of each slot and the root of its tree. If R owners
 /// have the same root, they hold the same, and the count is exact. If not, writes are on their way: these slots are asked for again, and if
-/// that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so with local keys
-/// the voters and this node's region have to agree in the same way (regions.md, rule 15).
+/// that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so with
+/// local keys the voters and this node's region have to agree in the same way (regions.md, rule 15).
 /// </summary>
 internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
 {

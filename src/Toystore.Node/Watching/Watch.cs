@@ -10,7 +10,7 @@ namespace Toystore.Node.Watching;
 /// One watch of a prefix: its queue of events, and its cursor (docs/protocols/watch.md). The queue has the latest state of each key. If it
 /// overflows it is dropped, and the owners scan for what was missed once the watcher reads again. Guarded by the lock of the feed.
 /// </summary>
-/// <remarks>A watch follows the keys of one group of owners. A prefix with both global and local keys has two, which run together.</remarks>
+/// <remarks>A watch follows the keys of one group of owners. A prefix with both global and local keys has two watches.</remarks>
 internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, OwnerView view, Signal wake, IWatcherMemory? memory)
     : FeedListener(prefix)
 {
