@@ -143,7 +143,7 @@ public sealed record MovePlan
             some.Zip(Allocator.Shares(some, copies), (member, share) => Math.Max(0, share - now[member.Id])).Sum();
     }
 
-    /// <summary>Finds out whether a group of a slot's owners includes a removed member, and whether fewer than W of them are left.</summary>
+    /// <summary>Finds out whether a group of owners includes a removed member, and whether fewer than W of them are left.</summary>
     private static (bool IsFew, bool IsTooFew) Missing(Topology next, int slot)
     {
         var (isFew, isTooFew) = (false, false);

@@ -56,7 +56,10 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// <summary>
     /// Returns the current stamp for copies of keys in a slot; never 0. Equals <see cref="Stamp"/> until a record of the slot is lost.
     /// </summary>
-    public ulong StampOf(Slot slot) => Stamp + (2 * (ulong)Volatile.Read(ref _losses[slot.Index % _losses.Length]));
+    public ulong StampOf(Slot slot) => Stamp + (2 * (ulong)LossesOf(slot));
+
+    /// <summary>Returns a number that rises whenever a record of a slot is lost.</summary>
+    public int LossesOf(Slot slot) => Volatile.Read(ref _losses[slot.Index % _losses.Length]);
 
     /// <summary>True if this node's mark counts for others: its disk is not new, or it has heard a mark itself.</summary>
     public bool IsTold => _isTold;

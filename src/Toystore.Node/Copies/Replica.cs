@@ -90,6 +90,9 @@ internal sealed partial class Replica(
     /// <summary>Returns this node's stamp for a slot (<see cref="Marks.StampOf"/>); 0 if copies need none.</summary>
     public ulong StampOf(Slot slot) => Rules.Marks?.StampOf(slot) ?? 0;
 
+    /// <inheritdoc cref="Marks.LossesOf"/>
+    public int LossesOf(Slot slot) => Rules.Marks?.LossesOf(slot) ?? 0;
+
     /// <summary>True if a write of a copy is on its way to the disk.</summary>
     public bool IsBeingWritten(StoreKey place) => Turns.IsInUse(place);
 

@@ -144,7 +144,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
     private async ValueTask<HealingEnd> HealFromGroupsAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
         var slot = Slot.Of(key);
-        var arrival = new Arrival(IsForeign: false, default, parts.Replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
+        var losses = parts.Replica.LossesOf(slot);
         var answers = await AskAllAsync(cluster, key, deadline);
         var (knowing, answered, merged) = (default(OwnerSet), default(OwnerSet), Container.Empty);
         for (var owner = 0; owner < answers.Length; owner++)
@@ -160,8 +160,10 @@ internal sealed class RecordHealing(CoordinationParts parts)
             }
         }
 
+        // Each report and exchange changes the stamp too, so it may never outlast a long round trip. Only a new loss matters here.
+        var arrival = new Arrival(IsForeign: false, default, parts.Replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
         var sources = new RefillSources(cluster.Ring, slot, cluster.Self, knowing, answered);
-        if (!sources.CoverLoss() && !sources.AreAllOwners)
+        if (parts.Replica.LossesOf(slot) != losses || !(sources.CoverLoss() || sources.AreAllOwners))
         {
             return HealingEnd.Open;
         }

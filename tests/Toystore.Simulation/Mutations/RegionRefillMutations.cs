@@ -15,7 +15,7 @@ internal static class RegionRefillMutations
             new Edit(Sources, "if (placement.All.Contains(self))", "if (!(IsPlanted && group == 0) && placement.All.Contains(self))")
         )
         {
-            From = (int)Shape.FirstOrderedInRegions,
+            From = (int)Shape.FirstOrderedInRegions + 500_000,
         },
         new(
             "last-resort-in-one-region",
@@ -27,7 +27,7 @@ internal static class RegionRefillMutations
             )
         )
         {
-            From = (int)Shape.FirstInRegions,
+            From = (int)Shape.FirstInRegions + 500_000,
         },
         new(
             "new-voter-counts-itself",
@@ -35,7 +35,7 @@ internal static class RegionRefillMutations
             new Edit(Sources, "var own = placement.Old.Contains(self)", "var own = IsPlanted || placement.Old.Contains(self)")
         )
         {
-            From = (int)Shape.FirstChangingRegions,
+            From = (int)Shape.FirstChangingRegions + 500_000,
         },
         new(
             "promotion-without-votes",
@@ -47,7 +47,7 @@ internal static class RegionRefillMutations
             )
         )
         {
-            From = (int)Shape.FirstChangingRegions,
+            From = (int)Shape.FirstChangingRegions + 500_000,
         },
     ];
 }

@@ -88,7 +88,13 @@ public sealed class RegionRefillTests
                 link.Rule = static request => request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver;
             }
 
-            await cluster.PassAsync(10_000);
+            // In a large cluster, reports may change the stamp during every round trip.
+            for (var reports = 0; reports < 200; reports++)
+            {
+                await cluster.Nodes[owner].Engine.Marks.RestampAsync();
+                await cluster.PassAsync(50);
+            }
+
             Assert.Equal("v", await cluster.ReadAsync(owner, "local/k", r: 3));
         });
 }
