@@ -431,7 +431,10 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             Log.Repaired(_logger, other, repairs.Sum(repair => repair.KeysSent), repairs.Sum(repair => repair.KeysReceived), repairs.Count);
         }
 
-        return wanted.Count > 0 && results.Any(result => result.Settled.Count > 0);
+        // An owner whose disk cannot sync settles slots that never count, and must not keep the other regions waiting.
+        return wanted.Count > 0
+            && results.Any(result => result.Settled.Count > 0)
+            && (_cluster().Region is null || _known.WantedFrom(other, wanted).Count < wanted.Count);
     }
 
     private bool IsWanted(NodeId other) => _known.LacksAny && _known.WantedFrom(other, _rounds.SharedWith(other)).Count > 0;
