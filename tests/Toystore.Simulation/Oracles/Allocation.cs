@@ -52,6 +52,23 @@ internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
             CheckShares([.. region], now.Regions.Find(region.Key)?.Copies ?? now.Quorums.Copies);
             CheckZones([.. region]);
         }
+
+        CheckVoters(cluster.Ring.Voters);
+    }
+
+    // If several regions vote, none of them has a quorum by itself (regions.md, rule 11).
+    private void CheckVoters(Ring voters)
+    {
+        for (var index = 0; index < Slot.Count && voters.Topology.Regions.Voting.Count > 1; index++)
+        {
+            var slot = new Slot((ushort)index);
+            var most = voters.Owners(slot).ToArray().CountBy(node => voters.Topology.RegionOf(node)!).MaxBy(static region => region.Value);
+            if (most.Value >= voters.QuorumsOf(slot).Writes)
+            {
+                Report($"{most.Key} alone has a quorum of the voters of {slot}: {Describe(voters.Placement(slot))}.");
+                return;
+            }
+        }
     }
 
     // Returns true if the slot is the same in both rings.

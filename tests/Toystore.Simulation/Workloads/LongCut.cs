@@ -23,7 +23,7 @@ internal sealed class LongCut(World world, FaultDriver faults, Workload workload
     public async Task RunAsync(string region, Task otherFaults)
     {
         await world.Loop.PassAsync(world.Shape.Duration / 2);
-        await faults.PartitionAsync(world.Regions!.NodesIn(region).Sum(static node => 1 << node), async () =>
+        await faults.PartitionAsync(world.Regions!.MaskOf(region), async () =>
         {
             await otherFaults;
             await world.Loop.PassAsync(Detection);

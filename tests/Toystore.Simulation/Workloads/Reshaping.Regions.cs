@@ -56,13 +56,19 @@ internal sealed partial class Reshaping
     private async Task LoseRegionAsync(string region)
     {
         _hasRemovedRegion = true;
-        world.Oracles.History.NoteDelivered();
-        world.Trace.Note("fault", $"{region} is lost for good");
-        foreach (var node in Regions.NodesIn(region))
+
+        // It is cut off first, so that what it acknowledges alone is nowhere else.
+        await faults.PartitionAsync(Regions.MaskOf(region), async () =>
         {
-            world.Nodes[node].Hold();
-            world.Nodes[node].Kill(powerLoss: true);
-        }
+            await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromSeconds(1)));
+            world.Oracles.History.NoteDelivered();
+            world.Trace.Note("fault", $"{region} is lost for good");
+            foreach (var node in Regions.NodesIn(region))
+            {
+                world.Nodes[node].Hold();
+                world.Nodes[node].Kill(powerLoss: true);
+            }
+        });
 
         await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromSeconds(2)));
         if (Regions.Voting.Count == 3 || !Regions.Voting.Contains(region))

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Toystore.Core.Placement;
 using Toystore.Simulation.Chances;
+using Toystore.Simulation.Faults;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -9,7 +10,7 @@ namespace Toystore.Simulation.Workloads;
 /// Operators who change the cluster while it runs: through any node, amid whatever faults there are, without knowing more than any node
 /// tells them. Never more than one disk is on its way out at a time.
 /// </summary>
-internal sealed partial class Reshaping(World world, Chance chance)
+internal sealed partial class Reshaping(World world, FaultDriver faults, Chance chance)
 {
     /// <summary>How long all moves may take, from when everything works.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(240);

@@ -56,6 +56,9 @@ internal sealed record RegionPlan(int InEast = 3, int InWest = 3, int InNorth = 
     /// <summary>Returns the indexes of a region's nodes, including those that may join it.</summary>
     public int[] NodesIn(string region) => [.. Enumerable.Range(0, Founders + Joiners.Count).Where(node => RegionOf(node) == region)];
 
+    /// <summary>Returns the nodes of a region as one side of a partition.</summary>
+    public int MaskOf(string region) => NodesIn(region).Sum(static node => 1 << node);
+
     /// <summary>Returns a node's setup with all members in their regions.</summary>
     public NodeSetup Spread(NodeSetup setup) =>
         IsUnnamed && !setup.Joins

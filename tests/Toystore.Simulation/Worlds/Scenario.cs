@@ -14,7 +14,6 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     private static readonly TimeSpan Introductions = TimeSpan.FromSeconds(3); // of distant nodes, which have just founded the cluster
 
     private readonly FaultDriver _faults = new(world);
-    private readonly Reshaping _reshaping = new(world, world.For("reshaping"));
     private readonly Upgrades _upgrades = new(world, world.For("upgrades"));
     private readonly OrderClients? _ordered = world.Shape.Order is { } order ? new(world, order) : null;
     private bool _isOver;
@@ -74,11 +73,12 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await new TroubledLeader(world, bank).RunAsync();
         }
 
+        var reshaping = new Reshaping(world, _faults, world.For("reshaping"));
         var watching = Task.WhenAll(
             SampleAsync(),
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
             new Proposals(world, world.For("proposals")).RunAsync(() => _isOver),
-            _reshaping.RunAsync(() => _isOver),
+            reshaping.RunAsync(() => _isOver),
             _upgrades.RunAsync(() => _isOver),
             RaiseLevelAsync()
         );
@@ -117,9 +117,9 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await world.Loop.PassAsync(BetweenSamples);
         }
 
-        await _reshaping.EndAsync();
+        await reshaping.EndAsync();
         await new Standstill(world, workload, world.For("standstill")).RunAsync();
-        await _reshaping.EndAsync(); // what was changed then moves slots again
+        await reshaping.EndAsync(); // what was changed then moves slots again
         await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(workload.Keys)));
         await copying;
         await (expiries?.EndAsync() ?? Task.CompletedTask);
