@@ -21,7 +21,7 @@ internal static class RegionLatencies
     /// <summary>Runs the benchmark.</summary>
     public static Task<int> RunAsync(TextWriter output, string[] args)
     {
-        var rounds = BenchOptions.Count("--rounds", 10, "The number of turns that each cluster takes, after as many to warm up.");
+        var rounds = BenchOptions.Count("--rounds", 6, "The number of turns that each cluster takes, after as many to warm up.");
         var writes = BenchOptions.Count("--writes", 50_000, "The number of writes during the cut. Each leaves three hints.");
         var command = new RootCommand($"Measures two regions that are {DelayMilliseconds} ms apart.") { rounds, writes };
         command.SetAction((parsed, _) => RunAsync(output, parsed.GetValue(rounds), parsed.GetValue(writes)));
