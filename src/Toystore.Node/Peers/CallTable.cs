@@ -61,7 +61,8 @@ internal sealed class CallTable : IDisposable
     /// <param name="connection">The connection that carries the request; null if there is none yet.</param>
     /// <param name="isForClients">True if the request of a client needs the answer; false for requests that the nodes make on their own
     /// account.</param>
-    public PendingCall? TryAdd(long deadline, PeerConnection? connection, bool isForClients = true)
+    /// <param name="isBackground">See <see cref="PendingCall.IsBackground"/>.</param>
+    public PendingCall? TryAdd(long deadline, PeerConnection? connection, bool isForClients = true, bool isBackground = false)
     {
         lock (_gate)
         {
@@ -78,6 +79,7 @@ internal sealed class CallTable : IDisposable
             call.Connection = connection;
             call.Batch = 0;
             call.IsForClients = isForClients;
+            call.IsBackground = isBackground;
             _asked += isForClients ? 1 : 0;
             _calls[place] = call;
             _count++;
@@ -273,6 +275,9 @@ internal sealed class PendingCall(CallTable table) : IValueTaskSource<PeerReply>
 
     /// <summary>True if the request of a client needs the answer; false for requests that the nodes make on their own account.</summary>
     public bool IsForClients { get; set; }
+
+    /// <summary>True for a write that no client waits for. These may fill the bulk lane while the peer answers all else in time.</summary>
+    public bool IsBackground { get; set; }
 
     public ValueTask<PeerReply> Task => new(this, _core.Version);
 

@@ -19,6 +19,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly Lock _gate = new(); // guards the random numbers and the evidence
     private double _latencySeconds;
     private int _timeoutsInARow;
+    private int _backgroundTimeoutsInARow; // these make no suspect, or a full lane would make requests fall back
     private long _lastAnswer;
     private bool _hasBroken;
     private long _answered;
@@ -135,7 +136,7 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         var connection = line.Connection;
-        var call = _calls.TryAdd(deadline.Timestamp, connection, isForClients);
+        var call = _calls.TryAdd(deadline.Timestamp, connection, isForClients, isBackground);
         if (call is null)
         {
             return new(PeerReply.Overloaded.Instance);
@@ -280,6 +281,7 @@ internal sealed class PeerLink : IAsyncDisposable
         {
             _latencySeconds = _latencySeconds == 0 ? seconds : _latencySeconds + ((seconds - _latencySeconds) / 8);
             _timeoutsInARow = 0;
+            _backgroundTimeoutsInARow = 0;
             if (call.IsForClients && reply is not PeerReply.Overloaded) // other answers may come from a node that is still starting
             {
                 _lastAnswer = Time.GetTimestamp();
@@ -297,6 +299,7 @@ internal sealed class PeerLink : IAsyncDisposable
         lock (_gate)
         {
             _timeoutsInARow = 0;
+            _backgroundTimeoutsInARow = 0;
             _hasBroken &= lane == PeerLane.Bulk;
         }
 
@@ -384,15 +387,15 @@ internal sealed class PeerLink : IAsyncDisposable
             return;
         }
 
-        bool isSuspect;
+        bool keepsTimingOut;
         lock (_gate)
         {
             _timedOut += call.IsForClients ? 1 : 0;
-            isSuspect = ++_timeoutsInARow >= Options.SuspectAfter;
+            keepsTimingOut = (call.IsBackground ? ++_backgroundTimeoutsInARow : ++_timeoutsInARow) >= Options.SuspectAfter;
         }
 
         call.Complete(new PeerReply.Lost($"{_peer} did not answer in time."));
-        if (isSuspect && Time.GetElapsedTime(connection.LastHeard) > Options.SilenceMax)
+        if (keepsTimingOut && Time.GetElapsedTime(connection.LastHeard) > Options.SilenceMax)
         {
             connection.Dispose();
         }

@@ -192,6 +192,30 @@ public sealed class PeerLinksTests
     }
 
     [Fact]
+    public async Task Late_writes_for_a_follower_replace_a_silent_connection_but_make_no_suspect()
+    {
+        var time = new ManualTime();
+        using var peer = new RawPeer();
+        await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
+        _ = both.AskAsync(Neighbours.Digest('a'), within: TimeSpan.FromHours(1)).AsTask();
+        using var data = await peer.GreetAsync();
+        await RawPeer.ReadRequestAsync(data);
+
+        var batch = new PeerRequest.Many([Neighbours.Digest('b')]) { IsBackground = true };
+        var calls = Enumerable.Range(0, 3).Select(_ => both.AskAsync(batch, within: TimeSpan.FromSeconds(11)).AsTask()).ToArray();
+        using var bulk = await peer.GreetAsync();
+        for (var i = 0; i < calls.Length; i++)
+        {
+            await RawPeer.ReadRequestAsync(bulk);
+        }
+
+        time.Advance(TimeSpan.FromSeconds(11.01));
+        Assert.All(await Task.WhenAll(calls), reply => Assert.IsType<PeerReply.Lost>(reply));
+        Assert.Equal(PeerState.Up, both.Peers.Health(Neighbours.Answerer).State);
+        await RawPeer.EndsAsync(bulk);
+    }
+
+    [Fact]
     public async Task Background_calls_do_not_count_in_the_link_statistics()
     {
         await using var both = await new Neighbours().ListenAsync();
