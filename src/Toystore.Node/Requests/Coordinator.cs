@@ -165,7 +165,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             }
 
             seen = current.Context;
-            if (current.IsEmpty)
+            if (ProvesAbsence(cluster, current))
             {
                 // W owners say that there is nothing. That is as good as a tombstone at each of them, and leaves none.
                 return new WriteOutcome.Done(Token(cluster, slot, seen), reading.Answers, options.Durability ?? parts.Limits.Durability);
@@ -238,7 +238,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             return Refusals.LateValue;
         }
 
-        if (value is null && held.IsEmpty && reading.Answers >= covering)
+        if (value is null && ProvesAbsence(cluster, held) && reading.Answers >= covering)
         {
             return new WriteOutcome.Done(
                 Token(cluster, request.Slot, held.Context),
@@ -268,6 +268,9 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     /// <summary>Returns the lengths of the queues of coordinated requests.</summary>
     public IEnumerable<QueueReading> Queues() =>
         [new("keys being healed", _reader.Healing, null), .. parts.Hints.Queues, .. parts.HintStore.Queues()];
+
+    // True if a delete needs no tombstone, given what a quorum holds. A region may lack a write of the voters (regions.md, rule 3).
+    private static bool ProvesAbsence(ClusterSnapshot cluster, Container held) => held.IsEmpty && cluster.View != OwnerView.Fallback;
 
     private static bool IsSloppy(WriteOptions options) => options is { Sloppy: not false, Order: not WriteOrder.Required };
 

@@ -64,6 +64,29 @@ public sealed class RegionFallbackTests
             Assert.True(await cluster[node].GetAsync("k") is ReadOutcome.Found { MayBeStale: true });
         });
 
+    [Theory]
+    [InlineData("lww")]
+    [InlineData("replace")]
+    [InlineData("siblings")]
+    public void A_delete_is_the_last_write_even_if_the_region_has_never_seen_the_key(string policy) =>
+        TestCluster.Run(
+            ShapeOf(OneVotes) with
+            {
+                Set = options => options.Policies.Add(new() { Prefix = "k", Policy = policy }),
+            },
+            async cluster =>
+            {
+                await CutOffWestAsync(cluster);
+                Assert.Equal("OK", await cluster.CallAsync(0, "set k v"));
+                await cluster.PassAsync(1000);
+                Assert.IsType<WriteOutcome.Done>(await cluster[3].DeleteAsync("k"));
+
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal("nil", await cluster.CallAsync(0, "get k"));
+            }
+        );
+
     [Fact]
     public void Without_stale_reads_the_region_takes_only_writes() => TestCluster.Run(ClusterShape.Of(PlanOf(OneVotes)), async cluster =>
         {
