@@ -28,7 +28,7 @@ public static class AcceptorChoice
 
     /// <summary>
     /// Returns the acceptors of a cluster that may have regions: each region in <paramref name="voting"/> gives its share (regions.md,
-    /// rule 12). If too few of their members qualify, regions are ignored.
+    /// rule 12). Regions are ignored if too few of their members qualify, or if only that gives a majority that answers.
     /// </summary>
     public static IReadOnlyList<AcceptorName> Choose(
         ReadOnlySpan<AcceptorName> present,
@@ -47,10 +47,15 @@ public static class AcceptorChoice
             .Select(name => Array.FindAll(qualified, member => member.Region == name))
             .Where(static region => region.Length > 0)
             .ToArray();
-        var chosen = Shares(Array.ConvertAll(regions, static region => region.Length)) is { } shares
-            ? regions.SelectMany((region, index) => SpreadOverZones(region, shares[index], now))
-            : SpreadOverZones(qualified, LargestOdd(qualified.Length), now);
+        var anywhere = SpreadOverZones(qualified, LargestOdd(qualified.Length), now);
+        var byRegion = Shares(Array.ConvertAll(regions, static region => region.Length)) is { } shares
+            ? [.. regions.SelectMany((region, index) => SpreadOverZones(region, shares[index], now))]
+            : anywhere;
+        var chosen = !CanDecide(byRegion) && CanDecide(anywhere) ? anywhere : byRegion;
         return [.. chosen.OrderBy(static name => name.Node)];
+
+        bool CanDecide(List<AcceptorName> names) =>
+            qualified.Count(member => member.Disk is not null && names.Exists(name => name.Node == member.Node)) * 2 > names.Count;
     }
 
     // Of three regions, any two have a majority. Of two, the home has it, so only its loss needs a forced topology.

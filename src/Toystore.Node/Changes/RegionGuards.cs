@@ -15,7 +15,6 @@ internal static class RegionGuards
         var change = order.Changes[0];
         if (change is { What: "voters", Regions: { } voting })
         {
-            // The acceptors follow the voters at once, so the change could not even be undone.
             return voting.FirstOrDefault(name => IsMostlyAway(name, now)) is { } away
                 ? $"The region {away} cannot vote while most of its members do not answer. Start them, or check the network."
                 : null;

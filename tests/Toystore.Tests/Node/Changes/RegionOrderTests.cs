@@ -120,6 +120,17 @@ public sealed class RegionOrderTests
         );
 
     [Fact]
+    public void Removing_a_region_does_not_leave_the_register_to_one_that_is_down() =>
+        RegionWorld.Run(new RegionPlan { Voting = ["east", "west"] }, async world =>
+        {
+            Kill(world, 3, 4, 5);
+            await OrderAsync(world, 0, new([new ClusterChange("remove-region") { Region = "east" }]));
+            await OrderAsync(world, 0, new([new ClusterChange("add-region") { Region = "east" }]));
+            await StartAsync(world, 3, 4, 5);
+            await world.UntilAsync(() => Acceptors(world) == "west west west");
+        });
+
+    [Fact]
     public void A_dead_member_is_removed_only_while_most_of_its_region_is_up() =>
         RegionWorld.Run(
             new RegionPlan(3, 4),
