@@ -21,7 +21,7 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     private Words Request => job.Commands[0];
 
     /// <summary>True if this node's own copy shows elements. A busy queue thus needs no read.</summary>
-    public bool HasElementsHere => _awaited.Group is null && _awaited.Keys.Exists(parts.Replica.HasHead);
+    public bool HasElementsHere => _awaited.Group is null && _awaited.Keys.Exists(ShowsElements);
 
     /// <summary>True if the command would find nothing. False after any error, which is left to the command itself.</summary>
     public async Task<bool> FindsNothingAsync()
@@ -85,6 +85,10 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     }
 
     private static bool Is(Reply? reply, ReadOnlySpan<byte> text) => reply is Reply.Bulk(var bytes) && bytes.Span.SequenceEqual(text);
+
+    // A follower learns of a pop only after its client does, so its copy would show the last element to that client's next command.
+    private bool ShowsElements(Key key) =>
+        (parts.Cluster.Now.Region is null || parts.Cluster.Now.Owns(Slot.Of(key))) && parts.Replica.HasHead(key);
 
     private async Task<bool> AreAbsentAsync(IEnumerable<Key> keys) =>
         await RunAsync(Words.Of(["exists", .. keys.Cast<object>()])) is Reply.Integer(0);

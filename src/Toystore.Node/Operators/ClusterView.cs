@@ -60,7 +60,7 @@ internal sealed class ClusterView(
         cancellationToken.ThrowIfCancellationRequested();
         var wanted = snapshot.Topology.Quorums;
         var atHome = snapshot.Topology.Members.ToArray().Count(member => member.Region == snapshot.Topology.Regions.Home);
-        var kept = wanted.ForOwners(Math.Min(wanted.Copies, atHome));
+        var kept = wanted.ForOwners(Math.Clamp(onlyNear ? members.Count : atHome, 1, wanted.Copies));
         var status = new ClusterStatus(
             snapshot.ClusterId.ToString(),
             snapshot.Epoch.ToString(),
