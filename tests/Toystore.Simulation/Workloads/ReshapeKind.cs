@@ -53,6 +53,9 @@ internal enum ReshapeKind
     /// <summary>A region dies for good, and is removed.</summary>
     LoseRegion,
 
+    /// <summary>A region dies for good while voters change, a member joins or leaves, or the region itself leaves.</summary>
+    LoseRegionAmidMoves,
+
     /// <summary>Other regions vote.</summary>
     Voters,
 

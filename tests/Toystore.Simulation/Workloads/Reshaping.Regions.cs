@@ -14,6 +14,8 @@ internal sealed partial class Reshaping
 
     private RegionPlan Regions => world.Regions!;
 
+    private string Victim => Regions.RegionOf(world.Shape.Victim);
+
     private async Task ChangeRegionsAsync(ReshapeKind kind)
     {
         if (_isChangingRegions)
@@ -26,8 +28,9 @@ internal sealed partial class Reshaping
             kind switch
             {
                 _ when _joined < Regions.Joiners.Count && world.Shape.Reshaping[0].Kind == ReshapeKind.AddRegion => AddRegionAsync(),
-                ReshapeKind.RemoveRegion when !_hasRemovedRegion => RemoveRegionAsync(Regions.RegionOf(world.Shape.Victim)),
-                ReshapeKind.LoseRegion when !_hasRemovedRegion => LoseRegionAsync(Regions.RegionOf(world.Shape.Victim)),
+                ReshapeKind.RemoveRegion when !_hasRemovedRegion => RemoveRegionAsync(Victim),
+                ReshapeKind.LoseRegion when !_hasRemovedRegion => LoseRegionAsync(Victim, keepsMostVoters: Regions.Voting.Count == 3 || !Regions.Voting.Contains(Victim)),
+                ReshapeKind.LoseRegionAmidMoves when !_hasRemovedRegion => LoseRegionAmidMovesAsync(Victim),
                 ReshapeKind.Voters => ChangeVotersAsync(),
                 ReshapeKind.Prefix => SwitchAsync(chance.Pick(Regions.LocalPrefixes)),
                 _ => Task.CompletedTask,
@@ -53,7 +56,22 @@ internal sealed partial class Reshaping
         return InsistAsync(new ClusterChange("remove-region") { Region = region });
     }
 
-    private async Task LoseRegionAsync(string region)
+    private async Task LoseRegionAmidMovesAsync(string region)
+    {
+        await (
+            chance.Next(5) switch
+            {
+                0 => DoAsync(ReshapeKind.Join),
+                1 => OrderAsync(new ClusterChange("leave", world.Nodes[chance.Next(Regions.InEast)].Id.ToString())),
+                2 => RemoveRegionAsync(region),
+                _ => ChangeVotersAsync(notAlone: world.ExcusesNoDamage ? region : null),
+            }
+        );
+        await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromSeconds(1)));
+        await LoseRegionAsync(region, keepsMostVoters: false);
+    }
+
+    private async Task LoseRegionAsync(string region, bool keepsMostVoters)
     {
         _hasRemovedRegion = true;
 
@@ -71,7 +89,7 @@ internal sealed partial class Reshaping
         });
 
         await world.Loop.PassAsync(chance.Exponential(TimeSpan.FromSeconds(2)));
-        if (Regions.Voting.Count == 3 || !Regions.Voting.Contains(region))
+        if (keepsMostVoters)
         {
             await RequireAtomicOperationsAsync(region);
         }
@@ -99,10 +117,11 @@ internal sealed partial class Reshaping
         static Words Increment(int key) => Words.Of("incr", $"{OrderPlan.Prefix}probe:{key}");
     }
 
-    private Task<bool> ChangeVotersAsync()
+    private Task<bool> ChangeVotersAsync(string? notAlone = null)
     {
         var regions = Now.Regions.All.OrderBy(static region => region.IsWitness).ThenBy(_ => chance.Next()).ToList();
-        string[] voting = [.. regions.Take(chance.Next(1, regions.Count + 1)).Select(static region => region.Name)];
+        var count = chance.Next(regions[0].Name == notAlone ? 2 : 1, regions.Count + 1);
+        string[] voting = [.. regions.Take(count).Select(static region => region.Name)];
         return OrderAsync(new ClusterChange("voters") { Regions = voting });
     }
 

@@ -93,7 +93,8 @@ internal static partial class Themes
             0 => Changing(regions, ReshapeKind.Voters, ReshapeKind.Voters, ReshapeKind.Prefix),
             1 => Changing(BeforeLastRegion(regions), ReshapeKind.AddRegion, ReshapeKind.Voters, ReshapeKind.Prefix),
             2 => Changing(regions, ReshapeKind.RemoveRegion),
-            3 => Changing(regions, ReshapeKind.LoseRegion),
+            3 when seed / 10 % 2 == 0 => Changing(regions, ReshapeKind.LoseRegion),
+            3 => Changing(regions with { InEast = 4, Joiners = [West] }, ReshapeKind.LoseRegionAmidMoves),
             _ => Changing(
                 regions with
                 {
@@ -105,7 +106,7 @@ internal static partial class Themes
                 ReshapeKind.Prefix
             ),
         };
-        return isOrdered && some.Reshaping[0].Kind == ReshapeKind.LoseRegion ? SparingVoters(some) : some;
+        return isOrdered && some.Reshaping[0].Kind is ReshapeKind.LoseRegion or ReshapeKind.LoseRegionAmidMoves ? SparingVoters(some) : some;
 
         Shape Changing(RegionPlan plan, params ReshapeKind[] kinds)
         {
