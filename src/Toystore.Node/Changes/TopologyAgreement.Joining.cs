@@ -1,5 +1,6 @@
 using System.Globalization;
 using Toystore.Core;
+using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
@@ -69,6 +70,11 @@ internal sealed partial class TopologyAgreement
         }
 
         var asked = there[_random.Below(there.Length)];
+        if (await TryFollowForcedAsync(asked, words[asked].Newest))
+        {
+            return _timing.BetweenTries / 4;
+        }
+
         switch (
             await _network.Peers.CallAsync(asked, Epoch, new PeerRequest.Enter(_setup.Member), Deadline.After(EntryPatience, _time), _stop)
         )
@@ -84,6 +90,13 @@ internal sealed partial class TopologyAgreement
                 return _timing.BetweenTries * 5;
         }
     }
+
+    // Only members are told of a forced topology. A node that is still waiting to join has nothing to lose, and follows by itself.
+    private async Task<bool> TryFollowForcedAsync(NodeId member, Epoch theirs) =>
+        theirs.Lineage != Epoch.Lineage
+        && theirs.Number > Epoch.Number
+        && await _calls.AskAsync(member, RegisterRequest.Ask.Instance, _stop) is RegisterReply.Known(_, { } decree)
+        && await Acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is RegisterReply.Learned;
 
     private TimeSpan AwaitCluster(Dictionary<NodeId, RegisterWord> words)
     {

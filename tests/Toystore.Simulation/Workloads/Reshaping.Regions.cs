@@ -29,7 +29,10 @@ internal sealed partial class Reshaping
             {
                 _ when _joined < Regions.Joiners.Count && world.Shape.Reshaping[0].Kind == ReshapeKind.AddRegion => AddRegionAsync(),
                 ReshapeKind.RemoveRegion when !_hasRemovedRegion => RemoveRegionAsync(Victim),
-                ReshapeKind.LoseRegion when !_hasRemovedRegion => LoseRegionAsync(Victim, keepsMostVoters: Regions.Voting.Count == 3 || !Regions.Voting.Contains(Victim)),
+                ReshapeKind.LoseRegion when !_hasRemovedRegion => LoseRegionAsync(
+                    Victim,
+                    keepsMostVoters: Regions.Voting.Count == 3 || !Regions.Voting.Contains(Victim)
+                ),
                 ReshapeKind.LoseRegionAmidMoves when !_hasRemovedRegion => LoseRegionAmidMovesAsync(Victim),
                 ReshapeKind.Voters => ChangeVotersAsync(),
                 ReshapeKind.Prefix => SwitchAsync(chance.Pick(Regions.LocalPrefixes)),

@@ -20,7 +20,7 @@ internal static partial class Themes
         FaultKind.ClogRegions,
     ];
 
-    /// <summary>Returns the shape that a seed drew, in regions. The last digit chooses the theme, and the seed modulo 3 the voters.</summary>
+    /// <summary>Returns a seed's shape in regions. Its last digit chooses the theme, and the seed modulo 3 the voters.</summary>
     public static Shape Regions(Shape shape, Chance chance, ulong seed)
     {
         var regions = LayoutOf(votingRegions: 1 + (int)(seed % 3), chance);
@@ -106,7 +106,9 @@ internal static partial class Themes
                 ReshapeKind.Prefix
             ),
         };
-        return isOrdered && some.Reshaping[0].Kind is ReshapeKind.LoseRegion or ReshapeKind.LoseRegionAmidMoves ? SparingVoters(some) : some;
+        return isOrdered && some.Reshaping[0].Kind is ReshapeKind.LoseRegion or ReshapeKind.LoseRegionAmidMoves
+            ? SparingVoters(some)
+            : some;
 
         Shape Changing(RegionPlan plan, params ReshapeKind[] kinds)
         {
