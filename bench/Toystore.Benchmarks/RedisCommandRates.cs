@@ -4,7 +4,7 @@ namespace Toystore.Benchmarks;
 
 /// <summary>
 /// The rates of plain requests, atomic operations, hashes and a script: builds of Toystore with one node and with three, in turn with
-/// Redis, Valkey and Kvrocks. Needs <c>redis-benchmark</c>, and leaves out the servers that it cannot find.
+/// Redis, Valkey, Kvrocks and Garnet. Needs <c>redis-benchmark</c>, and leaves out the servers that it cannot find.
 /// </summary>
 internal static class RedisCommandRates
 {

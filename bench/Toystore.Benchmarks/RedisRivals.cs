@@ -25,16 +25,32 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
     public async Task StartAsync(TextWriter output)
     {
         await StartRedisAsync($"Redis ({syncs})", port, Redis);
-        if (!withGarnet)
+        if (withGarnet)
         {
-            return;
+            await StartGarnetAsync(output, port + 1);
         }
+    }
 
+    /// <summary>Starts Garnet on a port, or says that it cannot be found.</summary>
+    public async Task StartGarnetAsync(TextWriter output, int at)
+    {
         try
         {
             // Its own access to the disk needs a newer C library than Debian 12 has.
-            string[] words = ["--port", $"{port + 1}", "--aof", "--device-type", "RandomAccess", "--checkpointdir", _folder];
-            await StartAsync("Garnet (log)", port + 1, "garnet-server", words);
+            string[] words =
+            [
+                "--port",
+                $"{at}",
+                "--bind",
+                "127.0.0.1",
+                "--lua",
+                "--aof",
+                "--device-type",
+                "RandomAccess",
+                "--checkpointdir",
+                _folder,
+            ];
+            await StartAsync("Garnet (log)", at, "garnet-server", words);
         }
         catch (Win32Exception)
         {
@@ -42,7 +58,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
     }
 
-    /// <summary>Starts Redis, Valkey and Kvrocks, each given as a path or a name on the PATH. Says which of them cannot be found.</summary>
+    /// <summary>Starts Garnet, and the other servers by their paths or names on the PATH. Says which of them cannot be found.</summary>
     public async Task StartThoseFoundAsync(TextWriter output, string redis, string valkey, string kvrocks)
     {
         await TryAsync("Redis", "--redis", redis, () => StartRedisAsync($"Redis ({syncs})", port, redis));
@@ -51,6 +67,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         // By default Kvrocks hands its log to the operating system and does not sync it, like the durability "os".
         string[] words = ["--port", $"{port + 2}", "--bind", "127.0.0.1", "--dir", FolderOf(port + 2)];
         await TryAsync("Kvrocks", "--kvrocks", kvrocks, () => StartAsync("Kvrocks", port + 2, kvrocks, words));
+        await StartGarnetAsync(output, port + 3);
 
         async Task TryAsync(string name, string option, string program, Func<Task> startAsync)
         {

@@ -38,25 +38,25 @@ internal static class RegionLatencies
         using var east = new InlineConnection(regions.RedisPortOf(1), counts);
         using var west = new InlineConnection(regions.RedisPortOf(4), counts);
 
-        await output.WriteLineAsync("| | one region | east (home) | west | aim |\n|---|---|---|---|---|");
+        await output.WriteLineAsync("| | one region | east (home) | west |\n|---|---|---|---|");
         foreach (var (name, request) in new[] { ("SET", $"SET carts/a {Payload}"), ("GET", "GET carts/a") })
         {
             var ms = InTurns(request, rounds, alone, east, west);
             Print(
-                $"| local `{name}` | {ms[0]:0.000} ms | {ms[1]:0.000} ms ({ms[1] / ms[0]:0.00}x) | {ms[2]:0.000} ms ({ms[2] / ms[0]:0.00}x) | 1.2x |"
+                $"| local `{name}` | {ms[0]:0.000} ms | {ms[1]:0.000} ms ({ms[1] / ms[0]:0.00}x) | {ms[2]:0.000} ms ({ms[2] / ms[0]:0.00}x) |"
             );
         }
 
         foreach (var (name, request) in new[] { ("SET", $"SET a {Payload}"), ("GET", "GET a"), ("INCR", "INCR counter") })
         {
             var ms = InTurns(request, rounds, alone, east, west);
-            Print($"| global `{name}` | {ms[0]:0.000} ms | {ms[1]:0.000} ms | {ms[2]:0} ms | |");
+            Print($"| global `{name}` | {ms[0]:0.000} ms | {ms[1]:0.000} ms | {ms[2]:0} ms |");
         }
 
         var (fromEast, fromWest) = (UntilVisible(east, west, "carts/east", 3 * rounds), UntilVisible(west, east, "carts/west", 3 * rounds));
-        Print($"| a local write is visible in the other region | | {fromEast:0} ms | {fromWest:0} ms | {DelayMilliseconds + 50} ms |");
+        Print($"| a local write is visible in the other region | | {fromEast:0} ms | {fromWest:0} ms |");
         var (hints, rate) = await DeliverHintsAsync(regions, east, writes);
-        Print($"| delivery of {hints:N0} hints after a cut | | {rate:N0}/s | | 5,000/s |");
+        Print($"| delivery of {hints:N0} hints after a cut | | {rate:N0}/s | |");
         return counts.Errors == 0 ? 0 : 1;
 
         void Print(FormattableString row) => output.WriteLine(FormattableString.Invariant(row));
