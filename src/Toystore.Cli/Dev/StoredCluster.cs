@@ -65,6 +65,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
             using var client = new ToystoreHttpClient(
                 new ToystoreHttpOptions { Nodes = [new Uri($"http://{cluster.Members[0].Http}")], RingInterval = null }
             );
+            await ConfigureAsync(client, cancellationToken);
             await WriteAsync(client, cancellationToken);
             await AskAsync(StoredCollections.Writes, cancellationToken);
             NodeProcess.Kill(nodes["n3"]);
@@ -94,6 +95,23 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     private Task<Dictionary<string, string>> AskAsync(IEnumerable<string> requests, CancellationToken cancellationToken) =>
         StoredCollections.AskAsync(cluster.Members[0].Redis!, requests, cancellationToken);
 
+    private static async Task ConfigureAsync(ToystoreHttpClient client, CancellationToken cancellationToken)
+    {
+        ClusterChange[] changes =
+        [
+            new("cache") { Database = 2, BytesMax = 1 << 30 },
+            new("add-region") { Region = "east" },
+            new("local") { Prefix = "local/" },
+        ];
+        foreach (var change in changes)
+        {
+            if (await client.ChangeAsync(new ChangeOrder([change]), cancellationToken) is { Done: false, Summary: var problem })
+            {
+                throw new IOException(problem);
+            }
+        }
+    }
+
     // Writes while all nodes are up.
     private async Task WriteAsync(IToystore store, CancellationToken cancellationToken)
     {
@@ -110,6 +128,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
             null,
             cancellationToken
         );
+        await PutAsync(store, "local/cart", Text("milk"), null, cancellationToken);
         await PutAsync(store, "empty", default, null, cancellationToken);
         await PutAsync(store, "large", Large(1), null, cancellationToken);
         await PutAsync(store, Key.From(new byte[] { (byte)'a', 0, 0xff }), Text("any bytes"), null, cancellationToken);

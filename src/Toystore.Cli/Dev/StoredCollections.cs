@@ -42,6 +42,8 @@ internal static class StoredCollections
             "HPEXPIREAT fields 32503680000000 FIELDS 1 expires",
             "HINCRBY bank:a total 100",
             "RPUSH jobs one two",
+            "RPUSH grown packed",
+            $"RPUSH grown {string.Join(' ', Enumerable.Range(1, 40))}",
         ];
 
     /// <summary>The writes while a node is down.</summary>
@@ -72,6 +74,7 @@ internal static class StoredCollections
             "HINCRBY bank:b total 0",
             "LRANGE jobs 0 -1",
             "LRANGE taken 0 -1",
+            "LRANGE grown 0 -1",
         ];
 
     /// <summary>Sends requests to a node, one after the other, and returns the reply to each.</summary>
