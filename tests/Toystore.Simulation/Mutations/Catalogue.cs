@@ -43,6 +43,7 @@ internal static class Catalogue
             ClockMutations.All,
             RegionLayoutMutations.All,
             RegionLocalMutations.All,
+            RegionCommandMutations.All,
             RegionRemovalMutations.All,
             RegionFallbackMutations.All,
             RegionRefillMutations.All,

@@ -5,6 +5,10 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in bringing writes and hints to the owners in other regions (regions.md, rule 2).</summary>
 internal static class FollowerMutations
 {
+    private const string Rounds = "src/Toystore.Core/Healing/FloorRounds.cs";
+    private const string IsLeftOut = "IsPlanted && _topology.RegionOf(_members[other]) != _topology.RegionOf(_self)";
+    private const string OverRows = "new SlotReadings()); for (var other = 0; other < _members.Length; other++) {";
+
     public static IReadOnlyList<Mutation> All { get; } =
     [
         new(
@@ -27,6 +31,15 @@ internal static class FollowerMutations
                 "if (written.State != WriteState.NotDone)",
                 "if (IsPlanted || written.State != WriteState.NotDone)"
             )
+        )
+        {
+            From = (int)Shape.FirstInRegions + 500_000,
+        },
+        new(
+            "floor-of-one-region",
+            "A floor rises once the owners of one region agree.",
+            new Edit(Rounds, OverRows, $"{OverRows} if ({IsLeftOut}) {{ continue; }}"),
+            new Edit(Rounds, "row.Lower(shared, pairs);", $"row.Lower({IsLeftOut} ? new SlotSet() : shared, pairs);")
         )
         {
             From = (int)Shape.FirstInRegions + 500_000,

@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes about the groups that watches, listings and backups use (docs/protocols/regions.md, rules 1 and 15).</summary>
+/// <summary>Mistakes about the groups that clients, watches, listings and backups use (regions.md, rules 1, 14 and 15).</summary>
 internal static class RegionClientMutations
 {
     private const string Node = "src/Toystore.Node/";
@@ -44,6 +44,22 @@ internal static class RegionClientMutations
                     "IsPlanted ? [cluster.Local] : cluster.ViewsOf(request.Prefix.Span)"
                 )
             ),
-        }.Select(static mutation => mutation with { From = (int)Shape.FirstInRegions }),
+            new(
+                "ring-names-other-regions",
+                "`CLUSTER` and the .NET client get the addresses of nodes in other regions.",
+                new Edit(Node + "Operators/ClusterView.cs", "var isNear = snapshot", "var isNear = IsPlanted || snapshot")
+            )
+            {
+                MayEscape = "the endpoints are not simulated; RegionClientTests has the case",
+            },
+            new(
+                "sentinel-counts-all-regions",
+                "Sentinel surveys the members of all regions.",
+                new Edit(Node + "Operators/ClusterView.cs", "!onlyNear ||", "IsPlanted || !onlyNear ||")
+            )
+            {
+                MayEscape = "the endpoints are not simulated; RegionClientTests has the case",
+            },
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstInRegions + 500_000 }),
     ];
 }

@@ -21,6 +21,26 @@ internal static class RegionFallbackMutations
             From = Ordered,
         },
         new(
+            "region-never-falls-back",
+            "A region that is cut off from the voters refuses sloppy requests for global keys.",
+            new Edit(Fallback, "cluster.View == OwnerView.Voters", "!IsPlanted && cluster.View == OwnerView.Voters")
+        )
+        {
+            From = Plain,
+        },
+        new(
+            "region-vouches-for-collection",
+            "A collection that was loaded from the region's owners counts as confirmed by a strict quorum.",
+            new Edit(
+                "src/Toystore.Node/Rounds/KeyOpener.cs",
+                "&& certainty > Certainty.InRegion",
+                "&& !IsPlanted && certainty > Certainty.InRegion"
+            )
+        )
+        {
+            From = Ordered,
+        },
+        new(
             "region-write-passes-as-strict",
             "A write of a global key in a region reports no stand-ins.",
             new Edit(Router, "StandIns = done.Copies", "StandIns = IsPlanted ? 0 : done.Copies")
