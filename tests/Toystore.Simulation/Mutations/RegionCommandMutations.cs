@@ -13,7 +13,7 @@ internal static class RegionCommandMutations
         {
             new(
                 "leader-uses-local-keys",
-                "A leader lets scripts and blocked clients use local keys, and so keeps collections there.",
+                "A leader lets a script use local keys that it has not named, even as collections.",
                 new Edit(Node + "Rounds/JobExecution.cs", "regions && !job.ReadsElements", "regions && !IsPlanted && !job.ReadsElements")
             ),
             new(
@@ -23,7 +23,7 @@ internal static class RegionCommandMutations
             ),
             new(
                 "local-keys-in-one-job",
-                "`DEL`, `MSET` and `MGET` of several local keys go to a leader as one job.",
+                "`DEL`, `MSET` and `MGET` of local and global keys go to a leader as one job.",
                 new Edit(
                     Node + "Routing/CommandRouter.Local.cs",
                     "job.Footprint?.Clear();",

@@ -7,6 +7,7 @@ internal static class RegionFallbackMutations
 {
     private const string Router = "src/Toystore.Node/Requests/Router.Regions.cs";
     private const string Fallback = "src/Toystore.Node/Requests/RegionFallback.cs";
+    private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
     private const int Plain = (int)Shape.FirstInRegions + 500_000;
     private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;
 
@@ -31,11 +32,8 @@ internal static class RegionFallbackMutations
         new(
             "region-vouches-for-collection",
             "A collection that was loaded from the region's owners counts as confirmed by a strict quorum.",
-            new Edit(
-                "src/Toystore.Node/Rounds/KeyOpener.cs",
-                "&& certainty > Certainty.InRegion",
-                "&& !IsPlanted && certainty > Certainty.InRegion"
-            )
+            new Edit(Opener, "&& certainty > Certainty.InRegion", "&& !IsPlanted && certainty > Certainty.InRegion"),
+            new Edit(Opener, "cached.View != view", "(!IsPlanted && cached.View != view)")
         )
         {
             From = Ordered,

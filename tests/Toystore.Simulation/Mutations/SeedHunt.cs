@@ -29,6 +29,7 @@ internal static class SeedHunt
         {
             var words = order.Split(' ');
             choose(words[2]);
+            RegionPlan.ForgetTopologies();
             var (seed, last, isWell) = (
                 ulong.Parse(words[0], CultureInfo.InvariantCulture),
                 ulong.Parse(words[1], CultureInfo.InvariantCulture),

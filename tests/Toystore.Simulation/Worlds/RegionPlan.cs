@@ -59,6 +59,9 @@ internal sealed record RegionPlan(int InEast = 3, int InWest = 3, int InNorth = 
     /// <summary>Returns the nodes of a region as one side of a partition.</summary>
     public int MaskOf(string region) => NodesIn(region).Sum(static node => 1 << node);
 
+    /// <summary>Drops the topologies that runs share, because a planted bug may change how they are founded.</summary>
+    public static void ForgetTopologies() => Made.Clear();
+
     /// <summary>Returns a node's setup with all members in their regions.</summary>
     public NodeSetup Spread(NodeSetup setup) =>
         IsUnnamed && !setup.Joins
