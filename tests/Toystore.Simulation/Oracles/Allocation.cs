@@ -9,7 +9,7 @@ namespace Toystore.Simulation.Oracles;
 /// <summary>
 /// Checks each topology when it first reaches a disk (docs/protocols/moves.md): slots move stage by stage, one move at a time and without
 /// detours, and unchanged slots are marked as such. Once moves end, each member must have its weighted share of the copies to within 2%,
-/// and each slot's copies must be spread over the zones as evenly as their sizes allow.
+/// and each slot's copies must be spread over the zones as evenly as their sizes allow. With regions, that holds within each region.
 /// </summary>
 internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
 {

@@ -5,7 +5,8 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Only a sloppy read without an R of its own is answered without a quorum, only where the setting allows it, and never with "not found".
-/// The other oracles hold an answer that is not marked as stale to all that a quorum promises.
+/// The other oracles hold an answer that is not marked as stale to all that a quorum promises. A region that answers for the
+/// voters of a global key marks its answer as stale too.
 /// </summary>
 internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
 {

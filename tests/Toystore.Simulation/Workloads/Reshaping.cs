@@ -8,7 +8,7 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// Operators who change the cluster while it runs: through any node, amid whatever faults there are, without knowing more than any node
-/// tells them. Never more than one disk is on its way out at a time.
+/// tells them. Never more than one disk, or one region, is on its way out at a time.
 /// </summary>
 internal sealed partial class Reshaping(World world, FaultDriver faults, Chance chance)
 {
