@@ -99,7 +99,12 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     {
         ClusterChange[] changes =
         [
-            new("cache") { Database = 2, BytesMax = 1 << 30 },
+            new("cache")
+            {
+                Database = 2,
+                Prefix = "pages:",
+                BytesMax = 1 << 30,
+            },
             new("add-region") { Region = "east" },
             new("local") { Prefix = "local/" },
         ];

@@ -22,7 +22,7 @@ namespace Toystore.Tests.Stored;
 /// </summary>
 public sealed class StoredDirectoryTests : IDisposable
 {
-    private const int NewestReleased = 6;
+    private const int NewestReleased = 7;
 
     private static readonly JsonSerializerOptions Web = new(JsonSerializerDefaults.Web);
     private static readonly string Folder = Path.Combine(Sources.Root, "tests", "Stored");
@@ -76,7 +76,16 @@ public sealed class StoredDirectoryTests : IDisposable
             Assert.Null(now.Section.FindCertified("gone"));
         }
 
-        // What n3 missed the others have kept for it.
+        if (level >= ClusterLevel.OfRegions)
+        {
+            var status = await cluster.Nodes[0].StatusAsync(Cancel);
+            Assert.Equal(["east"], status.Layout!.Voting);
+            Assert.Equal(["local/"], status.Layout.LocalPrefixes);
+            Assert.Equal(2, Assert.Single(status.Caches!).Database);
+            Assert.Contains("db=1,2", (await cluster.Nodes[0].UsersAsync(Cancel)).Users.Single(static user => user.Name == "tenant").Rules);
+        }
+
+        // The other nodes have kept hints for n3.
         await RedisServer.UntilAsync("all hints have been passed on", async () =>
             await cluster.Nodes[0].HintsAsync(Cancel) is { Kept.Count: 0, Unknown.Count: 0 }
         );
