@@ -135,7 +135,7 @@ internal sealed partial class Coordinator
             return Refusals.TooFewVoters;
         }
 
-        // Step 6 of a PUT (ARCHITECTURE.md): the other owners get the new version while this node stores it.
+        // Step 6 of a PUT (plain-requests.md): the other owners get the new version while this node stores it.
         for (var attempt = 0; ; attempt++)
         {
             var durability = request.Options.Durability ?? parts.Limits.Durability;

@@ -24,7 +24,7 @@ internal sealed partial class Router
         Deadline deadline
     )
     {
-        // Step 2 of a PUT (ARCHITECTURE.md): an owner coordinates it, this node if it is one.
+        // Step 2 of a PUT (plain-requests.md): an owner coordinates it, this node if it is one.
         var slot = Slot.Of(key);
         options =
             options.IsOfRedis && snapshot.RefusesWithoutMajority ? options with { Order = WriteOrder.Required, Sloppy = false } : options;
