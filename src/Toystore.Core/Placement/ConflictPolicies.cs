@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Toystore.Core.Placement;
 
 /// <summary>
@@ -51,10 +53,11 @@ public sealed class ConflictPolicies
     /// <summary>The rules, ascending by the bytes of their prefix.</summary>
     public ReadOnlySpan<PolicyRule> Rules => _rules;
 
-    /// <summary>True if any key with a prefix is a counter that merges.</summary>
-    internal bool HasCountersUnder(byte[] prefix) =>
-        (Key.TryCreate(prefix, out var shortest) && For(shortest) == ConflictPolicy.Counters)
-        || Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Counters && rule.Prefix.Span.StartsWith(prefix));
+    /// <summary>Returns a sentence for each local prefix that has counters (regions.md, rule 5).</summary>
+    public IEnumerable<string> ConflictsWith(RegionLayout regions) =>
+        from prefix in regions.LocalPrefixes
+        where HasCountersUnder(Encoding.UTF8.GetBytes(prefix))
+        select $"Keys under the local prefix \"{prefix}\" cannot have the policy counters: increments need global keys. Choose prefixes that do not overlap.";
 
     /// <summary>Returns the policy of a key, by its name in any database. Allocates nothing; checks each rule at most once.</summary>
     public ConflictPolicy For(Key key)
@@ -69,4 +72,9 @@ public sealed class ConflictPolicies
 
         return ConflictPolicy.Siblings;
     }
+
+    /// <summary>True if any key with a prefix is a counter that merges.</summary>
+    private bool HasCountersUnder(byte[] prefix) =>
+        (Key.TryCreate(prefix, out var shortest) && For(shortest) == ConflictPolicy.Counters)
+        || Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Counters && rule.Prefix.Span.StartsWith(prefix));
 }

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Toystore.Core.Placement;
 
 /// <content>Applies changes of regions, voters and local prefixes.</content>
@@ -135,11 +133,6 @@ internal sealed partial class MemberEdit
         if (isLocal && _last.Settings.Caches.ConflictWith([prefix]) is { } conflict)
         {
             Reasons.Add(conflict);
-        }
-
-        if (isLocal && _last.Policies.HasCountersUnder(Encoding.UTF8.GetBytes(prefix)))
-        {
-            Reasons.Add($"The prefix \"{prefix}\" has keys with the policy counters, and increments need global keys. Choose another one.");
         }
 
         if (HasRegions())

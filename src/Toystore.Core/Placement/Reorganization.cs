@@ -19,6 +19,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
 
         var members = _edit.Members;
         List<string> reasons = [.. _edit.Reasons, .. TopologyProblems.OfPolicies(_edit.Policies.Rules.ToArray())];
+        reasons.AddRange(_edit.Policies.ConflictsWith(_edit.Regions));
         if (reasons.Count == 0 && _edit.IsTouched)
         {
             reasons.AddRange(ChangeGuards.Of(last, _edit, consent));

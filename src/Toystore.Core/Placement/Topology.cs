@@ -202,6 +202,7 @@ public sealed class Topology
             .. TopologyProblems.Of(cluster, members, quorums, policies),
             .. RegionProblems.Of(regions, members, quorums, ClusterLevel.OfRegions),
             .. RegionProblems.OfNewVoting(regions, members),
+            .. new ConflictPolicies(policies).ConflictsWith(regions),
             .. members
                 .Where(member => member.Phase != MemberPhase.Present)
                 .Select(member => $"{member.Id} cannot be leaving a cluster that is being founded."),

@@ -42,6 +42,7 @@ internal static class OptionsDifference
         }
 
         Add("The list of policies", Text(options.Policies), Text(inForce.Policies));
+        found.AddRange(options.Policies.ConflictsWith(inForce.Regions));
         if (!options.Regions.IsEmpty)
         {
             Add("The list of voting regions", string.Join(", ", options.Regions.Voting), string.Join(", ", inForce.Regions.Voting));

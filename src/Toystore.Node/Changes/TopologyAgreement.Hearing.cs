@@ -122,7 +122,7 @@ internal sealed partial class TopologyAgreement
         if (
             _setup.Joins
             || options.Fingerprint == edition.Options
-            || !PlacementComparison.AreAlike(options, edition.Topology)
+            || !CanAdopt(options, edition.Topology)
             || IsTooEarly(options, edition.Topology)
             || edition.Topology.Members[0].Id != _setup.Self
             || !_underway.IsCompleted
@@ -149,7 +149,7 @@ internal sealed partial class TopologyAgreement
                 await ChangeAsync(
                     what,
                     newest =>
-                        newest.Options == options.Fingerprint || !PlacementComparison.AreAlike(options, newest.Topology)
+                        newest.Options == options.Fingerprint || !CanAdopt(options, newest.Topology)
                             ? TopologyVerdict.Settled.Instance
                             : new TopologyVerdict.Next(newest.Topology.WithSettingsOf(options)) { Options = options.Fingerprint },
                     _stop
@@ -161,6 +161,9 @@ internal sealed partial class TopologyAgreement
             }
         }
     }
+
+    private static bool CanAdopt(Topology options, Topology inForce) =>
+        PlacementComparison.AreAlike(options, inForce) && !options.Policies.ConflictsWith(inForce.Regions).Any();
 
     // Older releases could not read a topology with these policies.
     private static bool IsTooEarly(Topology options, Topology inForce) => options.Policies.Level > inForce.Level.Number;

@@ -13,14 +13,16 @@ internal sealed partial class KnownSlots
     private SlotSet _promoted;
 
     private SlotSet Promoted() =>
-        VotedOf(
-            new SlotSet(
-                _ring
-                    .Voters.SlotsGainedBy(_self)
-                    .ToArray()
-                    .Where(slot => _ring.StageOf(slot) == MoveStage.ReadOld && _ring.Placement(slot).Old.Contains(_self))
-            )
-        );
+        _ring.Topology.Regions.IsEmpty ? new SlotSet() : VotedOf(new SlotSet(_ring.SlotsOf(_self).ToArray().Where(IsPromoted)));
+
+    // A voter that becomes the only one counts too, since no later election meets a vote that it has missed.
+    private bool IsPromoted(Slot slot)
+    {
+        var voters = _ring.Voters.Placement(slot);
+        return voters.Stage == MoveStage.ReadOld
+            && voters.New.Contains(_self)
+            && (voters.Old.Contains(_self) ? voters.New.Length == 1 && voters.StayersMerge : _ring.Placement(slot).Old.Contains(_self));
+    }
 
     // Returns the promoted slots in which nothing is lost.
     private SlotSet OnlyPromoted()
@@ -51,6 +53,19 @@ internal sealed partial class KnownSlots
         }
 
         return slots;
+    }
+
+    // A follower in doubt may really be a voter. If its disk called the slot known, the next process would vote there without a fence.
+    private SlotSet RefillableOf(SlotSet slots)
+    {
+        if (_ring.Topology.Regions.IsEmpty || !IsInDoubt())
+        {
+            return slots;
+        }
+
+        var refillable = slots.Copy();
+        refillable.ExceptWith(FollowedIn(_ring));
+        return refillable;
     }
 
     // Returns the slots that this node owns without voting.

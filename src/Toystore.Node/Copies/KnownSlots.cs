@@ -186,7 +186,7 @@ internal sealed partial class KnownSlots
     {
         lock (_lock)
         {
-            return _refilling.WantedFrom(other, slots);
+            return _refilling.WantedFrom(other, RefillableOf(slots));
         }
     }
 
@@ -359,7 +359,7 @@ internal sealed partial class KnownSlots
         {
             var wanted = _refilling.Lacking.Copy();
             wanted.UnionWith(_refilling.Staying);
-            wanted.IntersectWith(settled);
+            wanted.IntersectWith(RefillableOf(settled));
             foreach (
                 var slot in wanted
                     .Slots()

@@ -10,7 +10,7 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal static class RegionFallback
 {
-    /// <summary>True if a request need not try the voters, because too few of them are up even for a read.</summary>
+    /// <summary>True if too few voters are up even for a read, so that only <see cref="RelayVoters"/> are worth trying.</summary>
     public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
     {
         if (cluster.Region is null)
@@ -26,6 +26,14 @@ internal static class RegionFallback
 
         return up < cluster.Ring.QuorumsOf(slot).Reads && HasOwnGroup(cluster, slot);
     }
+
+    /// <summary>
+    /// Returns the voters that may have a majority although this node has none. A voter asks no other, as in <see cref="LeaderSearch"/>.
+    /// </summary>
+    public static IEnumerable<NodeId> RelayVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        cluster.Ring.Owners(slot).Contains(cluster.Self)
+            ? []
+            : cluster.Ring.Owners(slot).ToArray().Where(voter => parts.Reaches(cluster, voter));
 
     /// <summary>
     /// True if a request that has failed at the voters goes on in the region. Suspects now count as out of reach, and the future voters of

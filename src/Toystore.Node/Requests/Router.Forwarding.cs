@@ -45,7 +45,7 @@ internal sealed partial class Router
 
         if (parts.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
-            return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
+            return await WriteThroughVoterOrInRegionAsync(snapshot, slot, key, value, options, deadline);
         }
 
         var outcome = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
@@ -16,6 +17,29 @@ internal sealed partial class Router
     // All copies are reported as those of stand-ins, since a strict read may miss the write.
     private static WriteOutcome? AsSloppy(WriteOutcome? outcome) =>
         outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : outcome;
+
+    private async ValueTask<ReadOutcome> ReadThroughVoterAsync(
+        ClusterSnapshot snapshot,
+        Key key,
+        ReadOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var slot = Slot.Of(key);
+        foreach (var voter in parts.RelayVoters(snapshot, slot))
+        {
+            var strict = new PeerRequest.CoordinateRead(key, options with { Sloppy = false, IsOrdered = false });
+            var soon = Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time);
+            var reply = await parts.Peers.CallAsync(voter, snapshot.EpochOf(slot), strict, soon, cancellationToken);
+            if (reply is PeerReply.Read { Outcome: not (ReadOutcome.Unavailable or ReadOutcome.Overloaded) } read)
+            {
+                return read.Outcome;
+            }
+        }
+
+        return NoVoters(snapshot, key);
+    }
 
     // Answers a read that has missed its quorum, as far as it accepts a stale answer. One with R = 1 has never ruled that out.
     private async ValueTask<ReadOutcome?> ReadWithoutQuorumAsync(
@@ -43,6 +67,29 @@ internal sealed partial class Router
         }
 
         return AcceptsStale(options) ? await coordinator.ReadStaleAsync(snapshot, key, options, deadline, cancellationToken) : null;
+    }
+
+    // A voter without a majority must refuse: reads in this region would not find the write at its stand-ins.
+    private async ValueTask<WriteOutcome?> WriteThroughVoterOrInRegionAsync(
+        ClusterSnapshot snapshot,
+        Slot slot,
+        Key key,
+        Value? value,
+        WriteOptions options,
+        Deadline deadline
+    )
+    {
+        foreach (var voter in options.Order == WriteOrder.None ? [] : parts.RelayVoters(snapshot, slot))
+        {
+            var strict = options with { Sloppy = false, Order = WriteOrder.Required };
+            var (outcome, _) = await AskToWriteAsync(snapshot, voter, new(key, value, strict), deadline);
+            if (!MayTryAnother(outcome))
+            {
+                return outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : outcome;
+            }
+        }
+
+        return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
     }
 
     private async ValueTask<WriteOutcome?> WriteInRegionAsync(

@@ -67,7 +67,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             var outcome =
                 parts.Doubt is { } doubt
                     ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
-                : acceptsStale && parts.SkipsVoters(snapshot, Slot.Of(key)) ? NoVoters(snapshot, key)
+                : acceptsStale && parts.SkipsVoters(snapshot, Slot.Of(key))
+                    ? await ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
                 : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
                 : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
             if (outcome is ReadOutcome.Unavailable && parts.Doubt is null && (!options.IsOrdered || MayFallBack(key, outcome)))

@@ -1,10 +1,13 @@
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Options;
 using Toystore.Caching;
+using Toystore.Cli;
 using Toystore.Client;
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Server;
+using Toystore.Tests.Cli;
+using Toystore.Tests.Storage;
 
 namespace Toystore.Tests.Client;
 
@@ -113,6 +116,28 @@ public sealed class LocalKeyClientTests : IAsyncLifetime
             Assert.False(report.Done);
             Assert.Contains(reason, report.Summary, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("directory")]
+    [InlineData("keys.jsonl")]
+    [InlineData("keys.rdb")]
+    public async Task An_import_brings_back_exported_strings_and_reports_a_collection_whose_prefix_has_become_local(string target)
+    {
+        using var files = new TemporaryDirectory();
+        using var terminal = new TestTerminal();
+        await _client.ExecuteAsync(KeyCommand.Of("SET", "carts/ann", "7", "EX", "3600"), Cancel);
+        await _client.ExecuteAsync(KeyCommand.Of("SADD", "sets/a", "1"), Cancel);
+        Assert.Equal(ExitCode.Done, await terminal.RunAsync("export", files[target], "--node", _node.ConnectionString));
+        await _client.ExecuteAsync(KeyCommand.Of("DEL", "carts/ann"), Cancel);
+        await _client.ExecuteAsync(KeyCommand.Of("DEL", "sets/a"), Cancel);
+        Assert.IsType<ReadOutcome.NotFound>(await _client.GetAsync("carts/ann", null, Cancel));
+        Assert.True((await OrderAsync(new ClusterChange("local") { Prefix = "sets/" })).Done);
+
+        Assert.NotEqual(ExitCode.Done, await terminal.RunAsync("import", files[target], "--node", _node.ConnectionString));
+        Assert.Contains("'sets/'", terminal.Output + terminal.Error, StringComparison.Ordinal);
+        var found = Assert.IsType<ReadOutcome.Found>(await _client.GetAsync("carts/ann", null, Cancel));
+        Assert.Equal("7"u8, Assert.Single(found.Values).Bytes.Span);
     }
 
     private static int[] Merge(int[] one, int[] other) => [.. one.Union(other)];

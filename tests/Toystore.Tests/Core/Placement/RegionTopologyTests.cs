@@ -222,6 +222,19 @@ public sealed class RegionTopologyTests
         Assert.Contains("need level 7", Clusters.Topology(Clusters.Of(3)).Refusal(new AddRegion("east")), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("cart")]
+    [InlineData("carts/hits/")]
+    public void Counters_cannot_overlap_a_local_prefix(string prefix)
+    {
+        var topology = Found("east");
+        PolicyRule[] rules = [new(prefix, ConflictPolicy.Counters)];
+        var atFounding = Topology.Problems(Clusters.Id, topology.Members.ToArray(), Quorums.Default, rules, topology.Regions);
+
+        Assert.Contains("policy counters", Assert.Single(atFounding), StringComparison.Ordinal);
+        Assert.Equal(atFounding[0], topology.Refusal(new SetPolicies(rules)));
+    }
+
     private static Member In(string region, int id) => Clusters.Member(id) with { Region = region };
 
     private static Topology Found(string voting) =>

@@ -198,6 +198,28 @@ public sealed class FoundingTests
             Assert.Equal(1UL, world[0].Agreement.Epoch.Number);
         });
 
+    [Theory]
+    [InlineData("hits/", true)]
+    [InlineData("carts/hits/", false)]
+    public void Options_with_counters_come_into_force_only_outside_local_prefixes(string prefix, bool isInForce) =>
+        AgreementWorld.RunFounded(3, async world =>
+        {
+            var topology = world[0].Agreement.Edition!.Topology;
+            TopologyChange[] changes = [new TopologyChange.AddRegion("east"), new TopologyChange.SetLocal("carts/", IsLocal: true)];
+            var local = TopologyVerdict.Of(topology.Change(changes, default));
+            await world[0].Agreement.ChangeAsync("Carts are local.", _ => local, CancellationToken.None);
+            var options = AgreementWorld.Options(3);
+            options.Policies.Add(new() { Prefix = prefix, Policy = "counters" });
+            for (var node = 0; node < 3; node++)
+            {
+                world.Crash(node);
+                await world.StartAsync(node, AgreementWorld.Read(options));
+            }
+
+            await world.PassAsync(20_000);
+            Assert.Equal(isInForce, world[0].Agreement.Edition!.Topology.Policies.For(prefix) == ConflictPolicy.Counters);
+        });
+
     [Fact]
     public void Unchanged_options_do_not_undo_later_changes() => AgreementWorld.RunFounded(3, async world =>
         {

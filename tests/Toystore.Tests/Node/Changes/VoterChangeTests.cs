@@ -81,6 +81,48 @@ public sealed class VoterChangeTests
             return Task.CompletedTask;
         });
 
+    [Fact]
+    public void An_older_disk_needs_a_fence_even_if_it_crashes_as_it_learns_of_its_promotion() => Run(new RegionPlan(), async cluster =>
+        {
+            var node = cluster.Nodes[3];
+            node.Engine.Introductions.MustRead = static () => true;
+            await node.Engine.Known.LoseAllAsync("its disk is an older copy of itself");
+            await cluster.PassAsync(5000);
+
+            var forgotten = new Ring(node.Engine.Snapshot.Topology.After(ToWest).Finish());
+            var restarted = new KnownSlots(node.Store, forgotten, node.Id, node.Clock, node.Log);
+            await restarted.LoadAsync(default);
+            Assert.True(restarted.Missing.Lost.Contains(Counter));
+
+            node.Engine.Introductions.MustRead = static () => false;
+            await cluster.PassAsync(5000);
+            Assert.Equal(0, node.Engine.Known.LackingCount);
+        });
+
+    [Fact]
+    public void A_voter_that_becomes_the_only_one_copies_the_vote_that_it_has_missed() =>
+        Run(new RegionPlan(4, 5) { Voting = ["east", "west"] }, async cluster =>
+        {
+            var west = cluster.OwnersIn("west", "n");
+            await LeaveOpenVoteAsync(cluster, missedBy: west[0]);
+            int[] lost = [cluster.OwnersOf("n")[0], west[1], west[2]];
+            Array.ForEach(lost, cluster.Crash);
+            var topology = cluster
+                .Nodes[west[0]]
+                .Engine.Snapshot.Topology.After(
+                    ChangeConsent.LostWrites | ChangeConsent.StoppedForGood,
+                    [ToWest, .. lost.Select(node => new TopologyChange.Remove(cluster.Nodes[node].Id))]
+                );
+            for (var seconds = 0; seconds < 5; seconds++)
+            {
+                topology = await AdvanceAsync(cluster, topology, new MoveLimits(PerMember: 0, Slot.Count));
+            }
+
+            Assert.Equal(1, new Ring(topology).Voters.AllOwners(Counter).Length);
+            cluster.Heal();
+            Assert.Equal("3", await cluster.AskAsync(west[0], "incr n"));
+        });
+
     // Where only east votes, its open vote is lost with it.
     [Theory]
     [InlineData("east", 3, 0, "2")]
@@ -161,7 +203,7 @@ public sealed class VoterChangeTests
         });
 
     // The counter is stored as 1 and chosen as 2, and cannot be recovered until the links are healed.
-    private static async Task LeaveOpenVoteAsync(TestCluster cluster)
+    private static async Task LeaveOpenVoteAsync(TestCluster cluster, int? missedBy = null)
     {
         var leader = cluster.OwnersOf("n")[0];
         Assert.Equal("1", await cluster.AskAsync(leader, "incr n"));
@@ -176,6 +218,11 @@ public sealed class VoterChangeTests
                         or PeerRequest.ReadDigest
                     ? Passage.Deliver
                     : Passage.LoseRequest;
+        }
+
+        if (missedBy is { } voter)
+        {
+            cluster.Cut(leader, voter);
         }
 
         _ = cluster.AskAsync(leader, "incr n");

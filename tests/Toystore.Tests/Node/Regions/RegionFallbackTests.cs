@@ -1,5 +1,7 @@
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
@@ -170,6 +172,48 @@ public sealed class RegionFallbackTests
             cluster.Heal();
             cluster.Part(cluster.NodesIn("east"));
             Assert.Equal("2 19", await CallAsync(cluster, 3, "lpop list", "llen list"));
+        });
+
+    [Fact]
+    public void A_set_that_was_cached_in_part_in_the_region_is_completed_from_the_voters() =>
+        TestCluster.Run(ShapeOf(ThreeVote, roundTripMs: 0), async cluster =>
+        {
+            await cluster.CallAsync(0, $"sadd set {Twenty}");
+            await CutOffWestAsync(cluster);
+            Assert.Equal("1", await cluster.CallAsync(0, "sadd set east"));
+            await cluster.PassAsync(1000);
+
+            // Read repair brings west the head without the new member.
+            cluster.Heal();
+            await cluster[cluster.OwnersIn("west", "set")[0]].GetAsync("set", new ReadOptions { R = 3 });
+            cluster.Part(cluster.NodesIn("west"));
+            Assert.Equal("20", await cluster.CallAsync(3, "scard set"));
+
+            cluster.Heal();
+            cluster.Part(cluster.NodesIn("east"));
+            Assert.Equal("21", await cluster.CallAsync(3, "scard set"));
+        });
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(OneVotes)]
+    [InlineData(TwoVote)]
+    [InlineData(ThreeVote)]
+    public void A_node_that_reaches_one_voter_keeps_the_order_through_it_as_without_regions(string? voting) =>
+        TestCluster.Run(voting is null ? new ClusterShape(6) { Level = ClusterLevel.Newest } : ShapeOf(voting), async cluster =>
+        {
+            await cluster.PassAsync(1000);
+            var voters = cluster.OwnersOf("k");
+            var node = Enumerable.Range(0, 6).Except(voters).Last();
+            foreach (var voter in voters[1..])
+            {
+                cluster.Cut(node, voter);
+                cluster.Link(node, voter).Believed = cluster.Link(voter, node).Believed = PeerState.Refusing;
+            }
+
+            Assert.Equal("1 OK 6 6", await CallAsync(cluster, node, "incr k", "set k 5", "incr k", "get k"));
+            Assert.True(await cluster[node].PutAsync("k", TestCluster.Value("v")) is WriteOutcome.Done { StandIns: 0 });
+            Assert.True(await cluster[node].GetAsync("k") is ReadOutcome.Found { MayBeStale: false });
         });
 
     [Fact]
