@@ -2,7 +2,7 @@ namespace Toystore.Core.Placement;
 
 /// <summary>
 /// Runs the <see cref="Allocator"/> once for each region, so a change in one region moves nothing in another. A slot's list begins with
-/// its voters, which are the first owners in each voting region.
+/// its voters, which come from the front of each voting region's list.
 /// </summary>
 internal static class RegionAllocator
 {
