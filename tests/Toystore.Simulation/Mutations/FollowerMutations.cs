@@ -34,6 +34,7 @@ internal static class FollowerMutations
         )
         {
             From = (int)Shape.FirstInRegions + 500_000,
+            MayEscape = "all disks of a group have to refuse one write; FollowerTests has the case",
         },
         new(
             "floor-of-one-region",

@@ -20,12 +20,18 @@ internal static class RegionClientMutations
                     "IsPlanted || cluster.Region is null || Counts("
                 ),
                 new Edit(Node + "Watching/Feed.Polling.cs", "owners.Contains(stream.Owner)", "(IsPlanted || owners.Contains(stream.Owner))")
-            ),
+            )
+            {
+                MayEscape = "the oracles allow a change to be reported twice; RegionWatchTests has the case",
+            },
             new(
                 "watch-covered-by-other-group",
                 "A stream covers slots in which its notices do not count.",
                 new Edit(Node + "Watching/WatchedOwners.cs", "if (cluster.Region is null)", "if (IsPlanted || cluster.Region is null)")
-            ),
+            )
+            {
+                MayEscape = "a watcher has to stay cut off from the voters; RegionWatchTests has the case",
+            },
             new(
                 "listing-goes-by-voters",
                 "A listing takes local keys from the voters.",
@@ -34,7 +40,10 @@ internal static class RegionClientMutations
                     "cluster.For(listed.Key).Ring",
                     "(IsPlanted ? cluster : cluster.For(listed.Key)).Ring"
                 )
-            ),
+            )
+            {
+                MayEscape = "the voters have to answer a listing while they lack a key; RegionListingTests has the case",
+            },
             new(
                 "backup-needs-only-its-region",
                 "A backup calls a slot whole although too few voters have answered.",
@@ -43,7 +52,10 @@ internal static class RegionClientMutations
                     "cluster.ViewsOf(request.Prefix.Span)",
                     "IsPlanted ? [cluster.Local] : cluster.ViewsOf(request.Prefix.Span)"
                 )
-            ),
+            )
+            {
+                MayEscape = "only silent voters may have a write; RegionBackupTests has the case",
+            },
             new(
                 "ring-names-other-regions",
                 "`CLUSTER` and the .NET client get the addresses of nodes in other regions.",

@@ -30,13 +30,13 @@ internal static class RegionFallbackMutations
             From = Plain,
         },
         new(
-            "region-vouches-for-collection",
-            "A collection that was loaded from the region's owners counts as confirmed by a strict quorum.",
-            new Edit(Opener, "&& certainty > Certainty.InRegion", "&& !IsPlanted && certainty > Certainty.InRegion"),
-            new Edit(Opener, "cached.View != view", "(!IsPlanted && cached.View != view)")
+            "region-round-passes-as-strict",
+            "A round takes the answers of its region's owners for those of a strict quorum.",
+            new Edit(Opener, "&& certainty > Certainty.InRegion", "&& !IsPlanted && certainty > Certainty.InRegion")
         )
         {
             From = Ordered,
+            MayEscape = "a collection has to be read in a cut-off region; RegionFallbackTests has the case",
         },
         new(
             "region-write-passes-as-strict",

@@ -19,7 +19,10 @@ internal static class RegionLayoutMutations
                     "stayersMerge : _last.Owners.Owners(slot).Contains(gainer)",
                     "stayersMerge : !IsPlanted && _last.Owners.Owners(slot).Contains(gainer)"
                 )
-            ),
+            )
+            {
+                MayEscape = "new voters have to lack a write throughout their move; RegionTopologyTests has the case",
+            },
             new(
                 "home-has-most-voters",
                 "Two voting regions have 2 + 1 voters, so that a quorum fits into the home.",

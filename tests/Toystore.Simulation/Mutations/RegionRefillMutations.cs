@@ -16,6 +16,7 @@ internal static class RegionRefillMutations
         )
         {
             From = (int)Shape.FirstOrderedInRegions + 500_000,
+            MayEscape = "the rest of its region has to lack a write that it lost; RefillingRegionsTests has the case",
         },
         new(
             "last-resort-in-one-region",
@@ -36,6 +37,7 @@ internal static class RegionRefillMutations
         )
         {
             From = (int)Shape.FirstChangingRegions + 500_000,
+            MayEscape = "it has to lack the same write as its only source; RefillingRegionsTests has the case",
         },
         new(
             "promotion-without-votes",
@@ -48,6 +50,7 @@ internal static class RegionRefillMutations
         )
         {
             From = (int)Shape.FirstChangingRegions + 500_000,
+            MayEscape = "a vote has to stay open while the voters change; VoterChangeTests has the case",
         },
     ];
 }

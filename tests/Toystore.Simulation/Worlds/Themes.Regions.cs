@@ -266,9 +266,9 @@ internal static partial class Themes
         };
     }
 
-    // East is the larger side, and could remove the members of west if it has most acceptors.
+    // West is the smaller side. Beside a witness it has a member to spare, which only rule 12 keeps the others from removing.
     private static Shape WithLongCut(Shape shape, RegionPlan regions, Chance chance) =>
-        Stretch(shape, regions with { InEast = 4, InWest = 3, CutOff = West }, chance) with
+        Stretch(shape, regions with { InEast = 4, InWest = regions.HasWitness ? 4 : 3, CutOff = West }, chance) with
         {
             CallsMax = 4096,
             AllowsStaleReads = true,
