@@ -44,6 +44,7 @@ internal static class FollowerMutations
         )
         {
             From = (int)Shape.FirstInRegions + 500_000,
+            MayEscape = "regions have to differ for long while all members report; FloorRoundsTests has the case",
         },
         new(
             "followers-get-no-hints",

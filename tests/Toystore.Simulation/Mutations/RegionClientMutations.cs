@@ -54,7 +54,7 @@ internal static class RegionClientMutations
                 )
             )
             {
-                MayEscape = "only silent voters may have a write; RegionBackupTests has the case",
+                MayEscape = "a write has to be only at silent voters; RegionBackupTests has the case",
             },
             new(
                 "ring-names-other-regions",

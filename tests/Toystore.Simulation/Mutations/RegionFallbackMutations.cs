@@ -36,7 +36,7 @@ internal static class RegionFallbackMutations
         )
         {
             From = Ordered,
-            MayEscape = "a collection has to be read in a cut-off region; RegionFallbackTests has the case",
+            MayEscape = "few seeds run rounds in a cut-off region; RegionFallbackTests has the case",
         },
         new(
             "region-write-passes-as-strict",

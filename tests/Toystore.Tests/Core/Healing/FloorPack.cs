@@ -16,8 +16,10 @@ internal sealed class FloorPack
     private ulong _generations;
 
     public FloorPack(int members = 3)
+        : this(Clusters.Topology(Clusters.Of(members))) { }
+
+    public FloorPack(Topology topology)
     {
-        var topology = Clusters.Topology(Clusters.Of(members));
         _ring = new Ring(topology);
         Topology = topology;
         Members = [.. topology.Members.ToArray().Select(member => new PackMember(member.Id, _ring, Draw(member.Id)))];

@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Core.Healing;
 
@@ -20,6 +21,25 @@ public sealed class FloorRoundsTests
         pack.ExchangeAll(Slot);
         pack.ExchangeAll(Slot);
         Assert.All(pack.OwnersOf(Slot), owner => Assert.Equal(FloorPack.At(90), pack[owner].Rounds.FloorOf(Slot)));
+    }
+
+    [Fact]
+    public void A_floor_needs_exchanges_between_regions()
+    {
+        Region[] regions = [new("east"), new("west")];
+        Member[] members = [.. Clusters.Of(6).Select((member, index) => member with { Region = regions[index / 3].Name })];
+        var pack = new FloorPack(Topology.Found(Clusters.Id, members, Quorums.Default, [], new RegionLayout(regions, ["east"], [])));
+        pack.SetClocks(100);
+        pack.AskTwice();
+        for (var turn = 0; turn < 6; turn++)
+        {
+            pack.Exchange(turn % 3, (turn + 1) % 3, Slot);
+        }
+
+        Assert.Equal(Nothing, pack[0].Rounds.FloorOf(Slot));
+        pack.ExchangeAll(Slot);
+        pack.ExchangeAll(Slot);
+        Assert.Equal(FloorPack.At(90), pack[0].Rounds.FloorOf(Slot));
     }
 
     [Fact]
